@@ -3,7 +3,7 @@
 use denobridge_core::schema::ProviderSchema;
 use denobridge_framework::ErasedResource as _;
 use denobridge_pulumi::{ComponentKind, FormerType, PackageOptions};
-use denobridge_scripts::scripted::{
+use denobridge_scripts::generic::{
     ACTION, DATA_SOURCE, EPHEMERAL_RESOURCE, FUNCTION, PROVIDER_NAME, RESOURCE, ScriptResource,
 };
 use denobridge_sdk_gen::generate;

@@ -2,7 +2,7 @@
 
 pub(crate) use denobridge_core::well_known::{LOCAL_HOST, LOCAL_NAMESPACE};
 use denobridge_pulumi::PackageError;
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 
 /// The version of the plugin and of its generic package, without a `v` prefix.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -35,7 +35,7 @@ impl PluginIdentity {
     }
 
     /// Rejects a package with the plugin's own name, because Pulumi could not tell the two apart.
-    pub(crate) fn refuse_own_name(&self, package: &str) -> Result<(), PackageError> {
+    pub(crate) fn reject_own_name(&self, package: &str) -> Result<(), PackageError> {
         if package != self.name {
             return Ok(());
         }

@@ -7,16 +7,16 @@ use denobridge_core::provider::Layered;
 use denobridge_core::provider::reencode::Reencode;
 use denobridge_core::recording::Recorder;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
-use denobridge_integrations::run::CommandFolder;
+use denobridge_integrations::run_state::CommandFolder;
 use parking_lot::Mutex;
 use thiserror::Error;
 
 use crate::identity::PluginIdentity;
-use crate::integrations::{Integrations, Named, NamedFiles};
+use crate::integrations::{ConfiguredIntegrations, ConfiguredLayer, Integrations};
 use crate::recorder::{self, RecordError, recorded};
 
 /// Encodes and decodes every value if `DENOBRIDGE_REENCODE` is set, so that tests cover the wire format in process.
-pub(crate) fn layered(provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
+pub(crate) fn with_reencoding(provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
     match std::env::var_os("DENOBRIDGE_REENCODE") {
         Some(_) => Arc::new(Layered(Reencode::new(provider))),
         None => provider,
@@ -36,7 +36,7 @@ pub enum LayersError {
 pub struct Layers {
     recorder: Option<Arc<Recorder>>,
     integrations: Option<Arc<Integrations>>,
-    named: Option<Arc<NamedFiles>>,
+    named: Option<Arc<ConfiguredIntegrations>>,
     /// The address of the provider that was wrapped last.
     latest_address: Arc<Mutex<Option<String>>>,
 }
@@ -56,7 +56,7 @@ impl Layers {
         Ok(Self {
             recorder,
             integrations: Integrations::of_process(kind),
-            named: Some(Arc::new(NamedFiles::new(kind))),
+            named: Some(Arc::new(ConfiguredIntegrations::new(kind))),
             latest_address: Arc::default(),
         })
     }
@@ -73,7 +73,7 @@ impl Layers {
         self.announce(address);
         let provider = recorded(provider, self.recorder.as_ref());
         match &self.integrations {
-            Some(integrations) => integrations.around(provider, address, self.recorder.as_ref()),
+            Some(integrations) => integrations.wrap_provider(provider, address, self.recorder.as_ref()),
             None => provider,
         }
     }
@@ -81,7 +81,7 @@ impl Layers {
     /// Tells `denobridge run` that the provider sends events.
     pub(crate) fn announce(&self, address: &str) {
         *self.latest_address.lock() = Some(address.to_owned());
-        if let Some(folder) = CommandFolder::of_process() {
+        if let Some(folder) = CommandFolder::from_env() {
             folder.add_participant(address);
         }
     }
@@ -96,7 +96,7 @@ impl Layers {
         let Some(files) = &self.named else { return self.around(provider, address) };
         let otherwise = self.around(Arc::clone(&provider), address);
         let provider = recorded(provider, self.recorder.as_ref());
-        Arc::new(Layered(Named::new(Arc::clone(files), address, provider, otherwise)))
+        Arc::new(Layered(ConfiguredLayer::new(Arc::clone(files), address, provider, otherwise)))
     }
 
     /// The process-wide integrations and those specified in provider configurations.
@@ -114,7 +114,7 @@ impl Layers {
     /// Whether integrations need destroy plans, even from providers that do not support them.
     #[must_use]
     pub fn wants_plans_of_deletions(&self) -> bool {
-        self.integrations.as_ref().is_some_and(|integrations| integrations.wants_plans_of_deletions())
+        self.integrations.as_ref().is_some_and(|integrations| integrations.needs_destroy_plans())
     }
 
     /// Notifies the integrations that the user interrupted the host.
@@ -125,7 +125,7 @@ impl Layers {
     /// Shuts down the integrations. An interrupted run is never reported as complete, regardless of `reason`.
     pub async fn end(&self, reason: ShutdownReason) {
         futures::future::join_all(self.all_integrations().map(|integrations| async move {
-            integrations.end(reason).await;
+            integrations.shutdown(reason).await;
         }))
         .await;
     }

@@ -8,13 +8,13 @@ use async_trait::async_trait;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{LifecycleOptions, OwnPackage, PackageError, PackageSource, Parameter, ServedPackage, plugin};
 use denobridge_registry::{Environment, local_candidates};
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 
 use crate::bridged::{self, AnyProvider, Bridge, Request};
 use crate::generic_package::describe;
 use crate::identity::{DOWNLOAD_URL, PluginIdentity};
 use crate::lifecycle_flags::LifecycleFlags;
-use crate::typed::{ScriptPackages, ScriptParameter};
+use crate::script_package::{ScriptPackages, ScriptParameter};
 
 pub use crate::identity::VERSION;
 
@@ -30,11 +30,11 @@ impl Unparameterized {
     /// The generic package. Calls `provider` once for each provider instance.
     #[must_use]
     pub fn scripts<E: Display>(provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static) -> Self {
-        Self::scripts_at(VERSION, provider)
+        Self::generic_at_version(VERSION, provider)
     }
 
     /// The generic package of a plugin that is installed as `version`.
-    pub(crate) fn scripts_at<E: Display>(
+    pub(crate) fn generic_at_version<E: Display>(
         version: &str,
         provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static,
     ) -> Self {
@@ -68,11 +68,11 @@ impl Packages {
         Self { unparameterized, bridge, scripts }
     }
 
-    async fn by_words(&self, call: &Call, words: &[String]) -> Result<ServedPackage, PackageError> {
+    async fn resolve_arguments(&self, call: &Call, words: &[String]) -> Result<ServedPackage, PackageError> {
         let environment = Environment::of_process();
         let words: Vec<_> = words.iter().map(|word| with_portable_separators(word, &environment)).collect();
-        match (self.bridge.asked(self.scripts.is_some(), &words)?, &self.scripts) {
-            (Request::Provider(wanted), _) => self.bridge.by_arguments(call, wanted).await,
+        match (self.bridge.parse_request(self.scripts.is_some(), &words)?, &self.scripts) {
+            (Request::Provider(wanted), _) => self.bridge.package_from_arguments(call, wanted).await,
             (Request::Scripts(wanted, flags), Some(scripts)) => scripts.with_flags(call, &wanted, flags).await,
             (Request::Scripts(..), None) => {
                 Err(PackageError::InvalidParameter("this plugin does not support script packages".to_owned()))
@@ -80,7 +80,7 @@ impl Packages {
         }
     }
 
-    async fn by_value(&self, call: &Call, name: &str, value: &[u8]) -> Result<ServedPackage, PackageError> {
+    async fn resolve_parameter(&self, call: &Call, name: &str, value: &[u8]) -> Result<ServedPackage, PackageError> {
         match &self.scripts {
             Some(scripts) if ScriptParameter::is_one(value) => scripts.by_parameter(call, name, value).await,
             _ => self.bridge.by_parameter(call, name, value).await,
@@ -101,8 +101,8 @@ fn with_portable_separators(word: &str, environment: &Environment) -> String {
 impl PackageSource for Packages {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
         match parameter {
-            Parameter::Arguments(words) => self.by_words(call, &words).await,
-            Parameter::Value { name, value, .. } => self.by_value(call, &name, &value).await,
+            Parameter::Arguments(words) => self.resolve_arguments(call, &words).await,
+            Parameter::Value { name, value, .. } => self.resolve_parameter(call, &name, &value).await,
             Parameter::None => match &self.unparameterized {
                 Unparameterized::Scripts(package) => package.package(call).await,
                 Unparameterized::AnyProvider(plugin) => AnyProvider::package(plugin),
@@ -130,7 +130,7 @@ pub(crate) fn lifecycle_flags(plugin: &PluginIdentity, parameter: &Parameter) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use denobridge_scripts::scripted::{ScriptedOptions, provider};
+    use denobridge_scripts::generic::{ScriptedOptions, provider};
 
     #[tokio::test]
     async fn schema_includes_plugin_download_url() {

@@ -9,24 +9,24 @@ use std::time::Duration;
 use denobridge_core::Provider;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
-use denobridge_integrations::run::CommandFolder;
+use denobridge_integrations::run_state::CommandFolder;
 use denobridge_pulumi::{Ending, Invocation, Options, PackageSource};
 use denobridge_registry::Environment;
-use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 use denobridge_terraform::{ServeError, ServeOptions};
 use thiserror::Error;
 
 use crate::bridged::{Bridge, PluginIdentity};
 use crate::generic_package::generic_resource;
-use crate::layers::{Layers, LayersError, layered};
+use crate::layers::{Layers, LayersError, with_reencoding};
 use crate::packages::{Packages, Unparameterized, VERSION};
+use crate::script_package::{self, LivePackage, RecordedScripts, Release, ReleaseSource, ScriptPackages, TypedError};
 use crate::sidecar::SidecarError;
-use crate::typed::{self, LivePackage, RecordedScripts, Release, ReleaseSource, ScriptPackages, TypedError};
 use crate::wrapped::{self, WrapError, Wrapped};
 
 pub use crate::identity::TERRAFORM_ADDRESS;
 pub(crate) use records::PackageRecord;
-use records::Recording;
+use records::RecordingSource;
 
 /// The names of Pulumi's Go plugin for Terraform providers, which denobridge can replace.
 pub const GO_PLUGIN_NAMES: [&str; 2] = denobridge_core::well_known::GO_PLUGIN_NAMES;
@@ -69,33 +69,33 @@ pub enum PluginError {
 /// # Errors
 /// No input causes an error.
 pub fn embedded(runtime: Runtime) -> Result<Arc<dyn Provider>, BuildError> {
-    scripted::provider(ScriptedOptions { runtime, deno: None }).map(layered)
+    generic::provider(ScriptedOptions { runtime, deno: None }).map(with_reencoding)
 }
 
 /// The layered provider and its address: a live package, a release, or the generic provider.
-async fn served_to_terraform(runtime: Runtime, layers: &Layers) -> Result<(Arc<dyn Provider>, String), PluginError> {
-    if let Some(live) = LivePackage::of_process()? {
-        let provider = layered(live.provider(runtime, layers).await);
+async fn terraform_provider(runtime: Runtime, layers: &Layers) -> Result<(Arc<dyn Provider>, String), PluginError> {
+    if let Some(live) = LivePackage::for_current_process()? {
+        let provider = with_reencoding(live.provider(runtime, layers).await);
         return Ok((layers.around(provider, &live.address), live.address));
     }
     Ok(match Release::of_process()? {
         Some(release) => {
-            note(&release, layers);
-            (layers.around(layered(release.terraform_provider(runtime)?), &release.address), release.address)
+            record_release(&release, layers);
+            (layers.around(with_reencoding(release.terraform_provider(runtime)?), &release.address), release.address)
         }
         None => (layers.around_embedded(embedded(runtime)?, TERRAFORM_ADDRESS), TERRAFORM_ADDRESS.to_owned()),
     })
 }
 
 /// Records the release, if recording is enabled.
-fn note(release: &Release, layers: &Layers) {
+fn record_release(release: &Release, layers: &Layers) {
     if let Some(recorder) = layers.recorder() {
         RecordedScripts::from(release).note(recorder);
     }
 }
 
-fn released(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provider>, TypedError> {
-    typed::provider(&release.package, ScriptedOptions { runtime, deno: None }).map(layered)
+fn release_provider(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provider>, TypedError> {
+    script_package::provider(&release.package, ScriptedOptions { runtime, deno: None }).map(with_reencoding)
 }
 
 /// Serves the provider to the parent Terraform process until it requests shutdown.
@@ -108,7 +108,7 @@ pub async fn serve_terraform() -> Result<(), PluginError> {
     }
     let runtime = Runtime::default();
     let layers = Layers::of_process(HostKind::Terraform, None)?;
-    let (provider, address) = served_to_terraform(runtime.clone(), &layers).await?;
+    let (provider, address) = terraform_provider(runtime.clone(), &layers).await?;
     let farewell = layers.clone();
     let options = ServeOptions::new(address).with_farewell(Arc::new(move || {
         let layers = farewell.clone();
@@ -132,7 +132,7 @@ pub async fn serve_terraform_debug() -> Result<(), PluginError> {
 pub(crate) async fn serve_terraform_debug_at(source: Option<String>) -> Result<(), PluginError> {
     let runtime = Runtime::default();
     let layers = Layers::of_process(HostKind::Terraform, None)?;
-    let (provider, address) = served_to_terraform(runtime.clone(), &layers).await?;
+    let (provider, address) = terraform_provider(runtime.clone(), &layers).await?;
     let served = denobridge_terraform::serve_debug(provider, ServeOptions::new(source.unwrap_or(address))).await;
     layers.end(ShutdownReason::Complete).await;
     runtime.shutdown().await;
@@ -162,8 +162,8 @@ pub async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), Pl
     let options = Options { recorder: layers.recorder().cloned(), ..options };
     let source = Source::new(plugin.clone(), release.clone(), &Environment::of_process(), &layers)?;
     let mut packages = Arc::clone(&source.packages);
-    if let Some(folder) = CommandFolder::of_process() {
-        packages = Arc::new(Recording { inner: packages, folder, plugin, release, layers: layers.clone() });
+    if let Some(folder) = CommandFolder::from_env() {
+        packages = Arc::new(RecordingSource { inner: packages, folder, plugin, release, layers: layers.clone() });
     }
     let shutdown = async {
         // Integrations shut down before the providers that they observe.
@@ -187,17 +187,20 @@ impl Source {
         environment: &Environment,
         layers: &Layers,
     ) -> Result<Self, PluginError> {
-        release.map_or_else(|| Ok(Self::any(plugin, environment, layers)), |release| Self::release(release, layers))
+        release.map_or_else(
+            || Ok(Self::parameterized(plugin, environment, layers)),
+            |release| Self::release(release, layers),
+        )
     }
 
     /// Bridged providers and, under the name `denobridge`, scripts and script packages.
-    fn any(plugin: PluginIdentity, environment: &Environment, layers: &Layers) -> Self {
+    fn parameterized(plugin: PluginIdentity, environment: &Environment, layers: &Layers) -> Self {
         let runtime = Runtime::default();
         let (unparameterized, scripts) = if plugin.name == PROVIDER_NAME {
             let packages = ScriptPackages::new(plugin.clone(), environment.clone(), runtime.clone());
             let (runtime, layers) = (runtime.clone(), layers.clone());
             let packages = packages.within(layers.clone());
-            let unparameterized = Unparameterized::scripts_at(&plugin.version, move || {
+            let unparameterized = Unparameterized::generic_at_version(&plugin.version, move || {
                 Ok::<_, BuildError>(layers.around_embedded(embedded(runtime.clone())?, TERRAFORM_ADDRESS))
             });
             (unparameterized, Some(packages))
@@ -214,7 +217,7 @@ impl Source {
         let runtime = Runtime::default();
         let scripts = runtime.clone();
         let described = release.package_options()?;
-        note(&release, layers);
+        record_release(&release, layers);
         let package = denobridge_pulumi::plugin(&release.package.name, &release.package.version)
             .describe(|package| *package = described)
             .takes_over(generic_resource().into_iter().collect());
@@ -222,7 +225,7 @@ impl Source {
         let release = Arc::new(release);
         let served = Arc::clone(&release);
         let plugin = package.source_of_each(move || {
-            Ok::<_, TypedError>(around.around(released(&served, scripts.clone())?, &served.address))
+            Ok::<_, TypedError>(around.around(release_provider(&served, scripts.clone())?, &served.address))
         });
         Ok(Self { packages: Arc::new(ReleaseSource { release, plugin }), runtime, bridge: None })
     }

@@ -12,10 +12,10 @@ use serde::de::DeserializeOwned;
 use thiserror::Error;
 
 /// The current format version. Later formats have higher numbers.
-pub(crate) const FORM: u32 = 1;
+pub(crate) const FORMAT_VERSION: u32 = 1;
 
 /// The name prefixes of executables that can have a sidecar file.
-const PROGRAMS: [&str; 2] = ["terraform-provider-", "pulumi-resource-"];
+const PROGRAM_PREFIXES: [&str; 2] = ["terraform-provider-", "pulumi-resource-"];
 
 /// A loaded sidecar file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,19 +46,21 @@ impl Sidecar {
     ///
     /// # Errors
     /// Fails if the file is unreadable.
-    pub fn of_process() -> Result<Option<Self>, SidecarError> {
+    pub fn for_current_process() -> Result<Option<Self>, SidecarError> {
         let called = std::env::args_os().next().map(PathBuf::from);
         let ours = std::env::current_exe().ok();
-        Self::beside(called.as_deref(), ours.as_deref())
+        Self::locate(called.as_deref(), ours.as_deref())
     }
 
     /// Looks next to the invoked path, without following links, and then next to the real executable.
     ///
     /// # Errors
     /// Fails if the file is unreadable.
-    pub fn beside(called: Option<&Path>, ours: Option<&Path>) -> Result<Option<Self>, SidecarError> {
+    pub fn locate(called: Option<&Path>, ours: Option<&Path>) -> Result<Option<Self>, SidecarError> {
         let programs: Vec<&Path> = called.into_iter().chain(ours).collect();
-        let Some(name) = programs.iter().find_map(|program| name_of(program.file_name()?)) else { return Ok(None) };
+        let Some(name) = programs.iter().find_map(|program| provider_name(program.file_name()?)) else {
+            return Ok(None);
+        };
         let resolved = ours.and_then(|program| program.canonicalize().ok());
         for folder in programs.into_iter().chain(resolved.as_deref()).filter_map(Path::parent) {
             let path = folder.join(Self::file_name(&name));
@@ -77,11 +79,11 @@ impl Sidecar {
     /// Fails if the content is invalid or has an unsupported format.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, SidecarError> {
         #[derive(Deserialize)]
-        struct Form {
+        struct FormatHeader {
             form: u32,
         }
-        let Form { form } = serde_json::from_str(&self.text).map_err(|error| self.error(error))?;
-        if form != FORM {
+        let FormatHeader { form } = serde_json::from_str(&self.text).map_err(|error| self.error(error))?;
+        if form != FORMAT_VERSION {
             return Err(
                 self.error(format!("unsupported format version {form}; a later version of denobridge is required"))
             );
@@ -96,10 +98,10 @@ impl Sidecar {
 }
 
 /// The provider name of an executable: `infra` for `terraform-provider-infra_v1.2.0.exe`.
-pub(crate) fn name_of(program: &OsStr) -> Option<String> {
+pub(crate) fn provider_name(program: &OsStr) -> Option<String> {
     let name = program.to_str()?;
     let name = name.strip_suffix(".exe").unwrap_or(name);
-    let name = PROGRAMS.iter().find_map(|beginning| name.strip_prefix(beginning))?;
+    let name = PROGRAM_PREFIXES.iter().find_map(|beginning| name.strip_prefix(beginning))?;
     // Provider names contain no underscore, so an underscore starts the version.
     Some(name.split('_').next().unwrap_or(name).to_owned()).filter(|name| !name.is_empty())
 }
@@ -118,7 +120,7 @@ mod tests {
             ("denobridge", None),
             ("terraform-provider-", None),
         ] {
-            assert_eq!(name_of(OsStr::new(program)).as_deref(), name, "{program}");
+            assert_eq!(provider_name(OsStr::new(program)).as_deref(), name, "{program}");
         }
     }
 }

@@ -16,11 +16,11 @@ fn main() {
     denobridge::children::run_if_asked();
     let arguments: Vec<String> = std::env::args().collect();
     match arguments.get(1).map(String::as_str) {
-        Some("owner") => linux::own(&arguments[2], arguments[3].as_ref()),
+        Some("owner") => linux::run_owner(&arguments[2], arguments[3].as_ref()),
         // Support libtest's `--list`, which `cargo xtask test` calls.
         Some("--list") => println!("children_die: test"),
         _ => {
-            linux::test();
+            linux::run_tests();
             println!("test result: ok. 1 passed");
         }
     }
@@ -45,7 +45,7 @@ mod linux {
     use std::sync::Arc;
     use std::time::{Duration, Instant};
 
-    const MARK: &str = "DENOBRIDGE_CHILDREN_DIE";
+    const MARKER_VARIABLE: &str = "DENOBRIDGE_CHILDREN_DIE";
 
     /// Starts a process tree, with one process in its own session. Then handles calls, unless configured to hang at startup.
     const SCRIPT: &str = r#"
@@ -83,15 +83,15 @@ wait
 
     /// The owner role. Prints "ready" at its stage, then waits to be killed. The "shutdown" stage exits normally.
     #[tokio::main]
-    pub(super) async fn own(stage: &str, script: &Path) {
+    pub(super) async fn run_owner(stage: &str, script: &Path) {
         match stage {
-            "integration" => own_integration().await,
-            _ => own_script(stage, script).await,
+            "integration" => run_integration_owner().await,
+            _ => run_script_owner(stage, script).await,
         }
     }
 
     /// Starts the integration as a provider does.
-    async fn own_integration() {
+    async fn run_integration_owner() {
         let configuration = Configuration::parse(Path::new("integrations.toml"), INTEGRATION).unwrap();
         let hello = json!({
             "core_version": "0", "protocol_version": 1, "available_hooks": ["pre_plan_resource"], "settings": {},
@@ -110,7 +110,7 @@ wait
         tokio::time::sleep(Duration::from_secs(600)).await;
     }
 
-    async fn own_script(stage: &str, script: &Path) {
+    async fn run_script_owner(stage: &str, script: &Path) {
         let pool = Pool::new(PoolOptions::default());
         let mut spec = ScriptSpec::new(deno(), script.to_str().unwrap());
         spec.permissions = Permissions { all: true, ..Permissions::default() };
@@ -154,7 +154,7 @@ wait
             let mark = format!("{}-{:?}", std::process::id(), Instant::now());
             let process = Command::new(std::env::current_exe().unwrap())
                 .args(["owner", stage, script.to_str().unwrap()])
-                .env(MARK, &mark)
+                .env(MARKER_VARIABLE, &mark)
                 .stdin(Stdio::piped())
                 .stdout(Stdio::piped())
                 .process_group(0)
@@ -175,14 +175,14 @@ wait
 
         /// The owner's descendants and their command lines.
         fn descendants(&self) -> Vec<(u32, String)> {
-            let wanted = format!("{MARK}={}", self.mark).into_bytes();
+            let wanted = format!("{MARKER_VARIABLE}={}", self.mark).into_bytes();
             processes()
                 .filter(|id| *id != self.process.id())
                 .filter(|id| {
                     let environment = std::fs::read(format!("/proc/{id}/environ")).unwrap_or_default();
                     environment.split(|byte| *byte == 0).any(|entry| entry == wanted)
                 })
-                .map(|id| (id, command(id)))
+                .map(|id| (id, command_line(id)))
                 .collect()
         }
 
@@ -190,7 +190,7 @@ wait
         fn watchers(&self) -> Vec<u32> {
             let parent = format!("PPid:\t{}\n", self.process.id());
             processes()
-                .filter(|id| command(*id).contains("__watch"))
+                .filter(|id| command_line(*id).contains("__watch"))
                 .filter(|id| std::fs::read_to_string(format!("/proc/{id}/status")).is_ok_and(|s| s.contains(&parent)))
                 .collect()
         }
@@ -204,12 +204,12 @@ wait
         }
 
         /// Waits for all descendants to exit and returns the time taken. Survivors would run for ten minutes.
-        fn assert_nothing_left(&mut self, watchers: &[u32], case: &str) -> Duration {
+        fn assert_no_survivors(&mut self, watchers: &[u32], case: &str) -> Duration {
             let began = Instant::now();
             self.process.wait().unwrap();
             loop {
                 let left = self.descendants();
-                let watching = watchers.iter().any(|id| command(*id).contains("__watch"));
+                let watching = watchers.iter().any(|id| command_line(*id).contains("__watch"));
                 if left.is_empty() && !watching {
                     return began.elapsed();
                 }
@@ -241,12 +241,12 @@ wait
         }
     }
 
-    fn command(id: u32) -> String {
+    fn command_line(id: u32) -> String {
         let line = std::fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default();
         String::from_utf8_lossy(&line).replace('\0', " ")
     }
 
-    pub(super) fn test() {
+    pub(super) fn run_tests() {
         let folder = tempfile::tempdir().unwrap();
         let script = folder.path().join("script.ts");
         std::fs::write(&script, SCRIPT).unwrap();
@@ -270,7 +270,7 @@ wait
                 }
                 kill(owner.id());
                 let case = format!("{how} while {stage}");
-                let took = owner.assert_nothing_left(&watchers, &case);
+                let took = owner.assert_no_survivors(&watchers, &case);
                 println!("test {case} ... ok, gone after {took:?}");
             }
         }
@@ -282,7 +282,7 @@ wait
             std::thread::sleep(Duration::from_millis(step * 5));
             let watchers = owner.watchers();
             kill_owner(owner.id());
-            longest = longest.max(owner.assert_nothing_left(&watchers, &format!("killed after {} ms", step * 5)));
+            longest = longest.max(owner.assert_no_survivors(&watchers, &format!("killed after {} ms", step * 5)));
         }
         println!("test killed at 40 moments of a start ... ok, gone after {longest:?} at most");
 
@@ -295,12 +295,12 @@ wait
         let watchers = owner.watchers();
         assert!(watchers.len() == 1 && watchers != lost, "a new watcher: {watchers:?} after {lost:?}");
         kill_owner(owner.id());
-        owner.assert_nothing_left(&watchers, "killed after its watcher");
+        owner.assert_no_survivors(&watchers, "killed after its watcher");
         println!("test killed after its watcher ... ok");
 
         let mut owner = Owner::start("shutdown", &script);
         assert!(owner.process.wait().unwrap().success());
-        owner.assert_nothing_left(&[], "shut down in order");
+        owner.assert_no_survivors(&[], "shut down in order");
         println!("test shut down in order ... ok");
     }
 }

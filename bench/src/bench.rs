@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 use serde_json::Value;
 use tempfile::TempDir;
-use xtask::project::{Profile, Project, place_binary};
+use xtask::project::{Profile, Project, install_binary};
 use xtask::tools::{self, Paths, Tool};
 
 use crate::samples::Samples;
@@ -103,6 +103,6 @@ impl Bench {
 
     /// Links denobridge into `directory` as a Pulumi plugin.
     pub fn pulumi_plugin(&self, directory: &Path) -> Result<PathBuf> {
-        place_binary(&self.binary()?, directory, "pulumi-resource-denobridge")
+        install_binary(&self.binary()?, directory, "pulumi-resource-denobridge")
     }
 }

@@ -53,7 +53,7 @@ fn main() -> Result<()> {
             }
         }
     }
-    let missed: usize = tables.iter().map(table::Table::missed).sum();
+    let missed: usize = tables.iter().map(table::Table::missed_count).sum();
     ensure!(failed.is_empty(), "failed workloads: {}", failed.join(", "));
     ensure!(!check || missed == 0, "missed targets: {missed}");
     Ok(())

@@ -37,7 +37,7 @@ impl Table {
     pub fn nested_row(&mut self, name: &str, samples: &Samples, part: &str) -> Result<()> {
         let mut row = vec![name.to_owned()];
         for path in &self.paths {
-            row.push(rounded(samples.median(format!("{part}/{path}").trim_start_matches('/'))?));
+            row.push(format_rounded(samples.median(format!("{part}/{path}").trim_start_matches('/'))?));
         }
         self.rows.push(row);
         Ok(())
@@ -49,7 +49,7 @@ impl Table {
     }
 
     /// The number of missed targets.
-    pub fn missed(&self) -> usize {
+    pub fn missed_count(&self) -> usize {
         self.targets.iter().filter(|target| !target.is_met()).count()
     }
 }
@@ -61,7 +61,7 @@ impl Target {
 }
 
 /// Formats a value with about three significant digits.
-fn rounded(value: f64) -> String {
+fn format_rounded(value: f64) -> String {
     let decimals = [1.0, 10.0, 100.0].into_iter().filter(|&bound| value.fract() != 0.0 && value < bound).count();
     format!("{value:.decimals$}")
 }
@@ -81,7 +81,7 @@ impl fmt::Display for Table {
         }
         for target @ Target { name, measured, limit } in &self.targets {
             let verdict = if target.is_met() { "met" } else { "MISSED" };
-            writeln!(out, "{name}: {}, target at most {limit}: {verdict}", rounded(*measured))?;
+            writeln!(out, "{name}: {}, target at most {limit}: {verdict}", format_rounded(*measured))?;
         }
         Ok(())
     }
@@ -104,13 +104,13 @@ mod tests {
         let expected = "Title\n        CPU\nstart     1\nread   22.5\n\
                         CPU: 0.042, target at most 0.05: met\nmemory: 3, target at most 1: MISSED\n";
         assert_eq!(table.to_string(), expected);
-        assert_eq!(table.missed(), 1);
+        assert_eq!(table.missed_count(), 1);
     }
 
     #[test]
     fn undefined_ratio_misses_target() {
         let mut table = Table::new("", &[]);
         table.target("ratio", f64::NAN, 1.0);
-        assert_eq!(table.missed(), 1);
+        assert_eq!(table.missed_count(), 1);
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use denobridge_bench_procfs::Process;
 use serde_json::{Value, json};
-use xtask::project::place_binary;
+use xtask::project::install_binary;
 use xtask::terraform::{cli_configuration, isolate};
 use xtask::tools::{Paths, Tool};
 
@@ -38,7 +38,7 @@ impl Terraform {
     pub fn new(bench: &Bench) -> Result<Self> {
         let tools = bench.tools(&[Tool::Terraform, Tool::Deno, Tool::TimeProvider])?;
         let directory = bench.directory()?;
-        place_binary(&bench.binary()?, &directory, "terraform-provider-denobridge")?;
+        install_binary(&bench.binary()?, &directory, "terraform-provider-denobridge")?;
         let overrides = [("brad-jones/denobridge", directory.as_path()), ("hashicorp/time", tools.bin())];
         let path = directory.join("terraform.rc");
         std::fs::write(&path, cli_configuration(&overrides))?;
@@ -54,7 +54,7 @@ impl Terraform {
     pub fn command(&self, program: &Path, directory: &Path) -> Result<Command> {
         let mut command = Command::new(program);
         isolate(&mut command, &self.cli_configuration);
-        xtask::process::forget_variables(&mut command, &["DENOBRIDGE_"]);
+        xtask::process::remove_variables(&mut command, &["DENOBRIDGE_"]);
         command.current_dir(directory).env("PATH", self.tools.path_variable(&[])?);
         Ok(command)
     }
@@ -98,7 +98,7 @@ pub fn project(bench: &Bench, configuration: &str) -> Result<PathBuf> {
 }
 
 /// A configuration with `count` instances of a block that runs `script`.
-pub fn scripted(block: &str, count: usize, script: &str) -> String {
+pub fn script_configuration(block: &str, count: usize, script: &str) -> String {
     format!(
         r#"terraform {{
   required_providers {{

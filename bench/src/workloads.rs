@@ -81,7 +81,7 @@ impl Workload {
             Self::Preview => preview::aws(bench),
             Self::AddGoogle => preview::google(bench),
             Self::AddAzurerm => preview::azurerm(bench),
-            Self::Scripts => scripts::under_terraform(bench),
+            Self::Scripts => scripts::terraform_overhead(bench),
             Self::ScriptCalls => scripts::calls(bench),
             Self::Redaction => scaling::redaction(bench),
             Self::Framework => framework::run(bench),

@@ -93,9 +93,9 @@ pub enum PulumiMethod {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Speculative;
 
-struct Silent;
+struct NoopSink;
 
-impl LogSink for Silent {
+impl LogSink for NoopSink {
     fn enabled(&self, _: LogLevel) -> bool {
         false
     }
@@ -103,7 +103,7 @@ impl LogSink for Silent {
     fn log(&self, _: LogLevel, _: &str, _: &str, _: &[(&str, &str)]) {}
 }
 
-impl ProgressSink for Silent {
+impl ProgressSink for NoopSink {
     fn progress(&self, _: &str) {}
 }
 
@@ -129,7 +129,7 @@ impl Call {
     /// Creates a call with no deadline that discards logs and progress.
     #[must_use]
     pub fn new() -> Self {
-        let silent = Arc::new(Silent);
+        let silent = Arc::new(NoopSink);
         Self {
             cancellation: CancellationToken::new(),
             deadline: None,

@@ -27,8 +27,8 @@ impl DynamicValue {
     /// Fails if the input is invalid for `ty` or exceeds [`crate::limits`].
     pub fn decode(&self, ty: &Type) -> Result<Value, cty::msgpack::DecodeError> {
         match self {
-            Self::Absent => Ok(null(ty)),
-            Self::MessagePack(bytes) | Self::Json(bytes) if bytes.is_empty() => Ok(null(ty)),
+            Self::Absent => Ok(null_value(ty)),
+            Self::MessagePack(bytes) | Self::Json(bytes) if bytes.is_empty() => Ok(null_value(ty)),
             Self::MessagePack(bytes) => cty::msgpack::decode(bytes, ty),
             Self::Json(bytes) => cty::json::decode(bytes, ty).map_err(Into::into),
             Self::Value(value) => Ok(value.clone()),
@@ -42,9 +42,9 @@ impl DynamicValue {
         let Type::Object(object) = ty else { return Vec::new() };
         match self {
             Self::Absent => Vec::new(),
-            Self::MessagePack(bytes) => cty::msgpack::valid_attributes(bytes, object),
+            Self::MessagePack(bytes) => cty::msgpack::decode_valid_attributes(bytes, object),
             Self::Json(bytes) => {
-                let json = cty::json::parse(cty::utf8::repaired(bytes).as_bytes()).unwrap_or_default();
+                let json = cty::json::parse(cty::utf8::decode_lossy(bytes).as_bytes()).unwrap_or_default();
                 let decoded = object.attributes.iter().filter_map(|(name, ty)| {
                     Some((Arc::clone(name), cty::json::from_json(json.get(&**name)?, ty).ok()?))
                 });
@@ -83,7 +83,7 @@ impl DynamicValue {
 }
 
 /// The value of an absent field.
-fn null(ty: &Type) -> Value {
+fn null_value(ty: &Type) -> Value {
     Value::null(ty.to_value_type().into_owned())
 }
 

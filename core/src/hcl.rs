@@ -3,7 +3,7 @@
 /// Quotes a string for a Terraform configuration.
 #[must_use]
 pub fn quote(text: &str) -> String {
-    literal(&escape_templates(text))
+    string_literal(&escape_templates(text))
 }
 
 /// Quotes a string for a Terraform CLI configuration file.
@@ -11,7 +11,7 @@ pub fn quote(text: &str) -> String {
 /// That file is HCL 1, which has no `$${` escape and ignores quotes and escapes between `${` and `}`.
 #[must_use]
 pub fn quote_for_cli_config(text: &str) -> String {
-    literal(text).replace("${", r"\u0024{")
+    string_literal(text).replace("${", r"\u0024{")
 }
 
 /// Escapes the sequences that start an interpolation or a directive.
@@ -20,7 +20,7 @@ pub fn escape_templates(text: &str) -> String {
     text.replace("${", "$${").replace("%{", "%%{")
 }
 
-fn literal(text: &str) -> String {
+fn string_literal(text: &str) -> String {
     let mut literal = String::from('"');
     for character in text.chars() {
         match character {

@@ -4,11 +4,11 @@
 //! from those values: escaped, URL-encoded, in base64, line by line or truncated. Redact text before truncating or
 //! reformatting it, and share only [`Secrets::long`] between resources.
 
+pub(crate) mod encodings;
 pub(crate) mod index;
 mod marks;
 mod names;
 pub(crate) mod rules;
-pub(crate) mod spellings;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -61,7 +61,7 @@ impl Secrets {
     /// Adds a string.
     pub fn add_text(&mut self, text: &str) {
         // Short lines are separate entries, so that `long` drops them.
-        rules::pieces(text).filter(|piece| !is_long(piece)).for_each(|piece| self.insert(piece));
+        rules::secret_fragments(text).filter(|piece| !is_long(piece)).for_each(|piece| self.insert(piece));
         self.insert(text.trim());
     }
 
@@ -176,7 +176,7 @@ impl Secrets {
     #[must_use]
     pub fn mask_key<'t>(&self, key: &'t str) -> Cow<'t, str> {
         let mut found = find(&[self.index()], key);
-        found.retain(|range| !rules::coincides_with_name(key, &key[range.clone()]));
+        found.retain(|range| !rules::is_attribute_name_match(key, &key[range.clone()]));
         replace(key, found)
     }
 
@@ -193,7 +193,7 @@ impl Secrets {
             Json::Object(fields) => {
                 let mut masked = Map::new();
                 for (key, value) in fields {
-                    rules::insert_distinct(&mut masked, self.mask_key(&key).into_owned(), self.mask_json(value));
+                    rules::insert_unique(&mut masked, self.mask_key(&key).into_owned(), self.mask_json(value));
                 }
                 Json::Object(masked)
             }
@@ -227,7 +227,7 @@ impl Secrets {
         self.add_attributes(&block.attributes, object);
         for nested in &block.blocks {
             let Some(value) = object.attribute(&nested.name) else { continue };
-            objects(nested.nesting, value).for_each(|object| self.add_block(&nested.block, object));
+            nested_objects(nested.nesting, value).for_each(|object| self.add_block(&nested.block, object));
         }
     }
 
@@ -237,7 +237,8 @@ impl Secrets {
             if attribute.sensitive || attribute.write_only {
                 self.add_all(value);
             } else if let AttributeType::Nested(nested) = &attribute.ty {
-                objects(nested.nesting, value).for_each(|object| self.add_attributes(&nested.attributes, object));
+                nested_objects(nested.nesting, value)
+                    .for_each(|object| self.add_attributes(&nested.attributes, object));
             }
         }
     }
@@ -278,7 +279,7 @@ impl PartialEq for Secrets {
 impl Eq for Secrets {}
 
 /// The objects in a nested block or attribute.
-fn objects(nesting: Nesting, value: &Value) -> Box<dyn Iterator<Item = &Value> + '_> {
+fn nested_objects(nesting: Nesting, value: &Value) -> Box<dyn Iterator<Item = &Value> + '_> {
     match nesting {
         Nesting::Single | Nesting::Group => Box::new(std::iter::once(value)),
         Nesting::List | Nesting::Set | Nesting::Map => value.children(),
@@ -286,12 +287,12 @@ fn objects(nesting: Nesting, value: &Value) -> Box<dyn Iterator<Item = &Value> +
 }
 
 fn add_patterns(index: &mut Index<()>, secret: &str) {
-    let pieces = rules::pieces(secret).filter(|piece| *piece == secret || is_long(piece));
-    let escaped = pieces.flat_map(|piece| spellings::escaped(piece, ""));
-    for (pattern, _) in escaped.chain(spellings::in_base64(secret.as_bytes(), "")) {
-        index.insert(&pattern, Mode::of(secret), ());
+    let pieces = rules::secret_fragments(secret).filter(|piece| *piece == secret || is_long(piece));
+    let escaped = pieces.flat_map(|piece| encodings::escaped_variants(piece, ""));
+    for (pattern, _) in escaped.chain(encodings::base64_variants(secret.as_bytes(), "")) {
+        index.insert(&pattern, Mode::for_secret(secret), ());
     }
-    if let Some(document) = rules::document(secret) {
+    if let Some(document) = rules::parse_json_secret(secret) {
         let mut inner = Secrets::default();
         inner.add_json(&document);
         inner.long().0.texts.iter().for_each(|text| add_patterns(index, text));
@@ -322,7 +323,7 @@ impl MaskedLog {
         let masked = self.secrets.mask(value);
         if masked != value
             && masked != MASK
-            && let Some(object @ Json::Object(_)) = rules::document(value)
+            && let Some(object @ Json::Object(_)) = rules::parse_json_secret(value)
         {
             return Cow::Owned(self.secrets.mask_json(object).to_string());
         }
@@ -351,7 +352,7 @@ impl std::fmt::Debug for Secrets {
 /// The plain, escaped and URL-encoded spellings of a secret and its lines.
 #[must_use]
 pub fn forms(secret: &str) -> BTreeSet<String> {
-    rules::pieces(secret).flat_map(|piece| spellings::escaped(piece, "").into_keys()).collect()
+    rules::secret_fragments(secret).flat_map(|piece| encodings::escaped_variants(piece, "").into_keys()).collect()
 }
 
 /// Converts a value to JSON for logs. Marked values become [`MASK`], and unknown values are labelled.

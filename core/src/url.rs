@@ -8,7 +8,7 @@ pub fn redact_url(url: &str) -> String {
     let is_scheme = |scheme: &str| !scheme.contains([':', '@', '?', '#']);
     let start = url.split_once("://").filter(|(scheme, _)| is_scheme(scheme)).map_or(0, |(scheme, _)| scheme.len() + 3);
     let (scheme, rest) = url.split_at(start);
-    let location = without_user_info(rest).split(['?', '#']).next().unwrap_or_default();
+    let location = strip_user_info(rest).split(['?', '#']).next().unwrap_or_default();
     format!("{scheme}{location}")
 }
 
@@ -16,14 +16,14 @@ pub fn redact_url(url: &str) -> String {
 #[must_use]
 pub fn redact_urls(text: &str) -> String {
     let mut redacted = String::with_capacity(text.len());
-    for word in text.split_inclusive(ends_url) {
+    for word in text.split_inclusive(is_url_terminator) {
         let mut parts = word.split("://");
         redacted.extend(parts.next());
-        for url in parts.map(without_user_info) {
+        for url in parts.map(strip_user_info) {
             redacted.push_str("://");
-            match url.split_once('?').filter(|(_, query)| *query != trailer(query)) {
+            match url.split_once('?').filter(|(_, query)| *query != trailing_punctuation(query)) {
                 Some((location, _)) => {
-                    redacted.extend([location, "?…", trailer(word)]);
+                    redacted.extend([location, "?…", trailing_punctuation(word)]);
                     break;
                 }
                 None => redacted.push_str(url),
@@ -33,17 +33,20 @@ pub fn redact_urls(text: &str) -> String {
     redacted
 }
 
-fn ends_url(character: char) -> bool {
+fn is_url_terminator(character: char) -> bool {
     character.is_whitespace() || character.is_control() || matches!(character, '"' | '<' | '>')
 }
 
 /// The punctuation that follows a URL in a sentence.
-fn trailer(word: &str) -> &str {
-    word.split_at(word.trim_end_matches(|character| ends_url(character) || ".,:;)]'`\\".contains(character)).len()).1
+fn trailing_punctuation(word: &str) -> &str {
+    word.split_at(
+        word.trim_end_matches(|character| is_url_terminator(character) || ".,:;)]'`\\".contains(character)).len(),
+    )
+    .1
 }
 
 /// Removes `user:password@` from the part of a URL that follows the scheme.
-fn without_user_info(rest: &str) -> &str {
+fn strip_user_info(rest: &str) -> &str {
     let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
     // An unescaped `/`, `?` or `#` in a password ends the authority early, so the password looks like a port.
     let has_valid_port =

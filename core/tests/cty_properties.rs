@@ -11,23 +11,23 @@ use proptest::sample::Index;
 
 /// Where dynamic may occur in a generated type.
 #[derive(Clone, Copy, PartialEq)]
-enum Dynamic {
+enum DynamicPlacement {
     /// Anywhere but inside collections, where decoding settles the element type.
     OutsideCollections,
     Anywhere,
     Nowhere,
 }
 
-fn any_type(dynamic: Dynamic, depth: u32) -> BoxedStrategy<Type> {
+fn any_type(dynamic: DynamicPlacement, depth: u32) -> BoxedStrategy<Type> {
     let primitive = prop_oneof![Just(Type::String), Just(Type::Number), Just(Type::Bool)];
     if depth == 0 {
         return match dynamic {
-            Dynamic::Nowhere => primitive.boxed(),
+            DynamicPlacement::Nowhere => primitive.boxed(),
             _ => prop_oneof![4 => primitive, 1 => Just(Type::Dynamic)].boxed(),
         };
     }
     let part = || any_type(dynamic, depth - 1);
-    let inside = if dynamic == Dynamic::OutsideCollections { Dynamic::Nowhere } else { dynamic };
+    let inside = if dynamic == DynamicPlacement::OutsideCollections { DynamicPlacement::Nowhere } else { dynamic };
     let element = || any_type(inside, depth - 1);
     prop_oneof![
         2 => any_type(dynamic, 0),
@@ -42,14 +42,20 @@ fn any_type(dynamic: Dynamic, depth: u32) -> BoxedStrategy<Type> {
 
 /// As [`any_type`], with optional attributes here and there.
 fn any_constraint() -> impl Strategy<Value = Type> {
-    fn mark(ty: &Type, choice: u8) -> Type {
+    fn add_optional_attributes(ty: &Type, choice: u8) -> Type {
         match ty {
-            Type::List(element) => Type::list(mark(element, choice)),
-            Type::Set(element) => Type::set(mark(element, choice)),
-            Type::Map(element) => Type::map(mark(element, choice)),
-            Type::Tuple(elements) => Type::tuple(elements.iter().map(|element| mark(element, choice))),
+            Type::List(element) => Type::list(add_optional_attributes(element, choice)),
+            Type::Set(element) => Type::set(add_optional_attributes(element, choice)),
+            Type::Map(element) => Type::map(add_optional_attributes(element, choice)),
+            Type::Tuple(elements) => {
+                Type::tuple(elements.iter().map(|element| add_optional_attributes(element, choice)))
+            }
             Type::Object(object) => Type::Object(std::sync::Arc::new(ObjectType {
-                attributes: object.attributes.iter().map(|(name, ty)| (name.clone(), mark(ty, choice))).collect(),
+                attributes: object
+                    .attributes
+                    .iter()
+                    .map(|(name, ty)| (name.clone(), add_optional_attributes(ty, choice)))
+                    .collect(),
                 optional: object
                     .attributes
                     .keys()
@@ -60,7 +66,7 @@ fn any_constraint() -> impl Strategy<Value = Type> {
             primitive => primitive.clone(),
         }
     }
-    (any_type(Dynamic::Anywhere, 3), any::<u8>()).prop_map(|(ty, choice)| mark(&ty, choice))
+    (any_type(DynamicPlacement::Anywhere, 3), any::<u8>()).prop_map(|(ty, choice)| add_optional_attributes(&ty, choice))
 }
 
 fn any_number() -> impl Strategy<Value = Number> {
@@ -69,20 +75,20 @@ fn any_number() -> impl Strategy<Value = Number> {
         any::<i64>().prop_map(Number::from),
         any::<u64>().prop_map(Number::from),
         any::<f64>().prop_filter_map("finite", Number::from_f64),
-        "-?[0-9]{1,40}(\\.[0-9]{1,40})?(e-?[0-9]{1,2})?".prop_map(|text| printed(text.parse().unwrap())),
+        "-?[0-9]{1,40}(\\.[0-9]{1,40})?(e-?[0-9]{1,2})?".prop_map(|text| round_trip_number(text.parse().unwrap())),
         // Binary fractions, many of which are exactly a double.
         (any::<i32>(), 0..80i32).prop_map(|(part, places)| {
-            printed(format!("{:.80}", f64::from(part) / 2f64.powi(places)).parse().unwrap())
+            round_trip_number(format!("{:.80}", f64::from(part) / 2f64.powi(places)).parse().unwrap())
         }),
     ]
 }
 
 /// A number as MessagePack gives it back: what is exactly a double is the double's shortest decimal then.
-fn printed(number: Number) -> Number {
+fn round_trip_number(number: Number) -> Number {
     number.to_wire_f64().and_then(Number::from_f64).unwrap_or(number)
 }
 
-fn any_text() -> impl Strategy<Value = String> {
+fn any_string() -> impl Strategy<Value = String> {
     prop_oneof![any::<String>(), "[ab]{0,2}", "(true|false|1|0|-?[0-9.]{1,4})", "(e\u{301}|ﬁ|\u{1e9b}\u{323}|x){0,40}"]
 }
 
@@ -115,19 +121,19 @@ fn any_value(ty: &Type, with_unknowns: bool) -> BoxedStrategy<Value> {
 fn known_value(ty: &Type, with_unknowns: bool) -> BoxedStrategy<Value> {
     let part = |ty: &Type| any_value(ty, with_unknowns);
     match ty.clone() {
-        Type::String => any_text().prop_map(Value::string).boxed(),
+        Type::String => any_string().prop_map(Value::string).boxed(),
         Type::Number => any_number().prop_map(Value::number).boxed(),
         Type::Bool => any::<bool>().prop_map(Value::bool).boxed(),
-        Type::Dynamic => {
-            any_type(Dynamic::OutsideCollections, 2).prop_flat_map(move |ty| any_value(&ty, with_unknowns)).boxed()
-        }
+        Type::Dynamic => any_type(DynamicPlacement::OutsideCollections, 2)
+            .prop_flat_map(move |ty| any_value(&ty, with_unknowns))
+            .boxed(),
         Type::List(element) => {
             vec(part(&element), 0..4).prop_map(move |items| Value::list((*element).clone(), items)).boxed()
         }
         Type::Set(element) => {
             vec(part(&element), 0..4).prop_map(move |items| Value::set((*element).clone(), items)).boxed()
         }
-        Type::Map(element) => btree_map(any_text(), part(&element), 0..4)
+        Type::Map(element) => btree_map(any_string(), part(&element), 0..4)
             .prop_map(move |entries| Value::map((*element).clone(), entries))
             .boxed(),
         Type::Tuple(elements) => elements.iter().map(part).collect::<Vec<_>>().prop_map(Value::tuple).boxed(),
@@ -139,57 +145,57 @@ fn known_value(ty: &Type, with_unknowns: bool) -> BoxedStrategy<Value> {
     }
 }
 
-fn typed(dynamic: Dynamic, with_unknowns: bool) -> impl Strategy<Value = (Type, Value)> {
+fn any_typed_value(dynamic: DynamicPlacement, with_unknowns: bool) -> impl Strategy<Value = (Type, Value)> {
     any_type(dynamic, 3).prop_flat_map(move |ty| (Just(ty.clone()), any_value(&ty, with_unknowns)))
 }
 
 /// One change to some bytes.
 #[derive(Clone, Debug)]
-enum Damage {
+enum Mutation {
     Replace(Index, u8),
     Insert(Index, u8),
     Remove(Index),
-    Cut(Index),
+    Truncate(Index),
 }
 
-fn any_damage() -> impl Strategy<Value = Vec<Damage>> {
+fn any_mutations() -> impl Strategy<Value = Vec<Mutation>> {
     let one = prop_oneof![
-        4 => (any::<Index>(), any::<u8>()).prop_map(|(at, byte)| Damage::Replace(at, byte)),
-        1 => (any::<Index>(), any::<u8>()).prop_map(|(at, byte)| Damage::Insert(at, byte)),
-        1 => any::<Index>().prop_map(Damage::Remove),
-        1 => any::<Index>().prop_map(Damage::Cut),
+        4 => (any::<Index>(), any::<u8>()).prop_map(|(at, byte)| Mutation::Replace(at, byte)),
+        1 => (any::<Index>(), any::<u8>()).prop_map(|(at, byte)| Mutation::Insert(at, byte)),
+        1 => any::<Index>().prop_map(Mutation::Remove),
+        1 => any::<Index>().prop_map(Mutation::Truncate),
     ];
     vec(one, 1..4)
 }
 
-fn damaged(mut bytes: Vec<u8>, damage: &[Damage]) -> Vec<u8> {
+fn apply_mutations(mut bytes: Vec<u8>, damage: &[Mutation]) -> Vec<u8> {
     for change in damage {
         if bytes.is_empty() {
             break;
         }
         let length = bytes.len();
         match change {
-            Damage::Replace(at, byte) => bytes[at.index(length)] = *byte,
-            Damage::Insert(at, byte) => bytes.insert(at.index(length), *byte),
-            Damage::Remove(at) => drop(bytes.remove(at.index(length))),
-            Damage::Cut(at) => bytes.truncate(at.index(length)),
+            Mutation::Replace(at, byte) => bytes[at.index(length)] = *byte,
+            Mutation::Insert(at, byte) => bytes.insert(at.index(length), *byte),
+            Mutation::Remove(at) => drop(bytes.remove(at.index(length))),
+            Mutation::Truncate(at) => bytes.truncate(at.index(length)),
         }
     }
     bytes
 }
 
 /// Whether a number in it is another one once MessagePack has had it.
-fn is_printed_shorter(value: &Value) -> bool {
-    value.as_number().is_some_and(|number| printed(number.clone()) != *number)
-        || value.children().any(is_printed_shorter)
+fn has_lossy_number(value: &Value) -> bool {
+    value.as_number().is_some_and(|number| round_trip_number(number.clone()) != *number)
+        || value.children().any(has_lossy_number)
 }
 
 /// Checks that any decoded value round-trips.
-fn stays_the_same(bytes: &[u8], ty: &Type) {
+fn assert_round_trip(bytes: &[u8], ty: &Type) {
     if let Ok(value) = msgpack::decode(bytes, ty) {
         let again = msgpack::encode(&value, ty).unwrap();
         let read = msgpack::decode(&again, ty).unwrap();
-        assert!(read == value || is_printed_shorter(&value), "{value:?} became {read:?}");
+        assert!(read == value || has_lossy_number(&value), "{value:?} became {read:?}");
         assert_eq!(msgpack::decode(&msgpack::encode(&read, ty).unwrap(), ty).unwrap(), read);
         assert_eq!(msgpack::encode(&value, ty).unwrap(), again);
     }
@@ -204,7 +210,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn msgpack_round_trips((ty, value) in typed(Dynamic::OutsideCollections, true)) {
+    fn msgpack_round_trips((ty, value) in any_typed_value(DynamicPlacement::OutsideCollections, true)) {
         let bytes = msgpack::encode(&value, &ty).unwrap();
         let back = msgpack::decode(&bytes, &ty).unwrap();
         prop_assert_eq!(back.ty(), value.ty());
@@ -212,16 +218,16 @@ proptest! {
     }
 
     #[test]
-    fn json_round_trips((ty, value) in typed(Dynamic::OutsideCollections, false)) {
+    fn json_round_trips((ty, value) in any_typed_value(DynamicPlacement::OutsideCollections, false)) {
         let json = json::to_json(&value, &ty).unwrap();
         prop_assert_eq!(&json::from_json(&json, &ty).unwrap(), &value);
         prop_assert_eq!(&json::decode(json.to_string().as_bytes(), &ty).unwrap(), &value);
     }
 
     #[test]
-    fn dynamic_types_decode_to_canonical_values((ty, value) in typed(Dynamic::Anywhere, true)) {
+    fn dynamic_types_decode_to_canonical_values((ty, value) in any_typed_value(DynamicPlacement::Anywhere, true)) {
         let canonical = msgpack::decode(&msgpack::encode(&value, &ty).unwrap(), &ty).unwrap();
-        stays_the_same(&msgpack::encode(&canonical, &ty).unwrap(), &ty);
+        assert_round_trip(&msgpack::encode(&canonical, &ty).unwrap(), &ty);
         prop_assert!(canonical.ty().conforms_to(&ty));
     }
 
@@ -231,20 +237,20 @@ proptest! {
     }
 
     #[test]
-    fn encoders_ignore_marks((ty, value) in typed(Dynamic::OutsideCollections, false)) {
+    fn encoders_ignore_marks((ty, value) in any_typed_value(DynamicPlacement::OutsideCollections, false)) {
         let marked = value.clone().with_marks(Marks::SENSITIVE);
         prop_assert_eq!(msgpack::encode(&marked, &ty).unwrap(), msgpack::encode(&value, &ty).unwrap());
         prop_assert_eq!(json::to_json(&marked, &ty).unwrap(), json::to_json(&value, &ty).unwrap());
     }
 
     #[test]
-    fn identity_conversion_is_noop((_, value) in typed(Dynamic::OutsideCollections, true)) {
+    fn identity_conversion_is_noop((_, value) in any_typed_value(DynamicPlacement::OutsideCollections, true)) {
         prop_assert_eq!(convert::convert(&value, &value.ty()).unwrap(), value.clone());
         prop_assert_eq!(convert::convert(&value, &Type::Dynamic).unwrap(), value);
     }
 
     #[test]
-    fn conversion_is_idempotent((_, value) in typed(Dynamic::Anywhere, true), wanted in any_constraint()) {
+    fn conversion_is_idempotent((_, value) in any_typed_value(DynamicPlacement::Anywhere, true), wanted in any_constraint()) {
         let marked = value.clone().with_marks(Marks::SECRET);
         let Ok(converted) = convert::convert(&value, &wanted) else {
             prop_assert!(convert::convert(&marked, &wanted).is_err());
@@ -258,7 +264,7 @@ proptest! {
     }
 
     #[test]
-    fn inputs_convert_to_unified_type(types in vec(any_type(Dynamic::Nowhere, 2), 1..4), unsafe_conversions: bool) {
+    fn inputs_convert_to_unified_type(types in vec(any_type(DynamicPlacement::Nowhere, 2), 1..4), unsafe_conversions: bool) {
         if let Some(unified) = unify::unify(&types, unsafe_conversions) {
             for ty in &types {
                 prop_assert!(convert::convert(&Value::null(ty.clone()), &unified).is_ok());
@@ -268,7 +274,7 @@ proptest! {
 
     #[test]
     fn sets_ignore_insertion_order(
-        (element, items) in any_type(Dynamic::Nowhere, 2)
+        (element, items) in any_type(DynamicPlacement::Nowhere, 2)
             .prop_flat_map(|ty| (Just(ty.clone()), vec(any_value(&ty, true), 0..6)))
     ) {
         let set = Value::set(element.clone(), items.clone());
@@ -302,25 +308,25 @@ proptest! {
 
     #[test]
     fn decoders_handle_arbitrary_bytes(bytes in vec(any::<u8>(), 0..60), ty in any_constraint()) {
-        stays_the_same(&bytes, &ty);
+        assert_round_trip(&bytes, &ty);
         let _ = type_json::decode(&bytes);
     }
 
     #[test]
-    fn mutated_msgpack_never_panics((ty, value) in typed(Dynamic::Anywhere, true), damage in any_damage()) {
+    fn mutated_msgpack_never_panics((ty, value) in any_typed_value(DynamicPlacement::Anywhere, true), damage in any_mutations()) {
         let bytes = msgpack::encode(&value, &ty).unwrap();
-        stays_the_same(&damaged(bytes.to_vec(), &damage), &ty);
+        assert_round_trip(&apply_mutations(bytes.to_vec(), &damage), &ty);
     }
 
     #[test]
-    fn mutated_json_never_panics((ty, value) in typed(Dynamic::Anywhere, false), damage in any_damage()) {
+    fn mutated_json_never_panics((ty, value) in any_typed_value(DynamicPlacement::Anywhere, false), damage in any_mutations()) {
         let text = json::to_json(&value, &ty).unwrap().to_string();
-        stays_the_same(&damaged(text.into_bytes(), &damage), &ty);
+        assert_round_trip(&apply_mutations(text.into_bytes(), &damage), &ty);
     }
 
     #[test]
-    fn mutated_type_json_never_panics(ty in any_constraint(), damage in any_damage()) {
-        let _ = type_json::decode(&damaged(type_json::encode(&ty), &damage));
+    fn mutated_type_json_never_panics(ty in any_constraint(), damage in any_mutations()) {
+        let _ = type_json::decode(&apply_mutations(type_json::encode(&ty), &damage));
     }
 }
 

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 mod cty_support;
 
 const CODECS: &str = include_str!("go-cty-vectors/codecs.jsonl");
-const FORMS: &str = include_str!("go-cty-vectors/forms.jsonl");
+const ALTERNATE_ENCODINGS: &str = include_str!("go-cty-vectors/forms.jsonl");
 const CONVERSIONS: &str = include_str!("go-cty-vectors/conversions.jsonl");
 const UNIFICATIONS: &str = include_str!("go-cty-vectors/unifications.jsonl");
 
@@ -47,7 +47,7 @@ impl Differences {
 }
 
 /// A value and its type, since `Debug` and equality of some values do not show the type.
-fn typed(value: &Value) -> (Value, Type) {
+fn with_type(value: &Value) -> (Value, Type) {
     (value.clone(), value.ty())
 }
 
@@ -61,14 +61,15 @@ fn codecs_match_go_cty() {
             .compare(String::from_utf8(type_json::encode(&ty)).unwrap(), line["t"].to_string(), || about("type"));
         let value = cty_support::value(&line["v"], true);
         if let Some(raw) = line.get("raw") {
-            differences.compare(typed(&cty_support::value(raw, false)), typed(&value), || about("canonical form"));
+            differences
+                .compare(with_type(&cty_support::value(raw, false)), with_type(&value), || about("canonical form"));
         }
         let packed = line["m"].as_str().unwrap();
         let back = line.get("back").map_or_else(|| value.clone(), |back| cty_support::value(back, true));
         differences
             .compare(msgpack::encode(&value, &ty).map(|bytes| hex(&bytes)), Ok(packed.to_owned()), || about("msgpack"));
         let read = msgpack::decode(&unhex(packed), &ty);
-        differences.compare(read.map(|value| typed(&value)), Ok(typed(&back)), || about("value from msgpack"));
+        differences.compare(read.map(|value| with_type(&value)), Ok(with_type(&back)), || about("value from msgpack"));
         let written = json::to_json(&value, &ty).map(|json| json.to_string()).ok();
         let Some(text) = line.get("j").map(|text| text.as_str().unwrap()) else {
             differences.compare(written, None, || about("JSON"));
@@ -78,7 +79,7 @@ fn codecs_match_go_cty() {
         let expected = serde_json::from_str::<Json>(text).unwrap().to_string();
         differences.compare(written, Some(expected), || about("JSON"));
         let read = json::decode(text.as_bytes(), &ty);
-        differences.compare(read.map(|value| typed(&value)), Ok(typed(&value)), || about("value from JSON"));
+        differences.compare(read.map(|value| with_type(&value)), Ok(with_type(&value)), || about("value from JSON"));
     }
     differences.finish(6000);
 }
@@ -86,15 +87,15 @@ fn codecs_match_go_cty() {
 #[test]
 fn alternate_encodings_match_go_cty() {
     let mut differences = Differences::default();
-    for line in lines(FORMS) {
+    for line in lines(ALTERNATE_ENCODINGS) {
         let ty = cty_support::ty(&line["t"]);
-        let expected = line.get("v").map(|value| typed(&cty_support::value(value, true)));
+        let expected = line.get("v").map(|value| with_type(&cty_support::value(value, true)));
         let read = match (&line["m"], &line["j"]) {
             (Json::String(packed), _) => msgpack::decode(&unhex(packed), &ty).ok(),
             (_, Json::String(text)) => json::decode(text.as_bytes(), &ty).ok(),
             _ => panic!("{line}"),
         };
-        differences.compare(read.map(|value| typed(&value)), expected, || line.to_string());
+        differences.compare(read.map(|value| with_type(&value)), expected, || line.to_string());
     }
     differences.finish(190);
 }
@@ -119,8 +120,8 @@ fn conversions_match_go_cty() {
             match expected {
                 Json::Number(number) => {
                     let expected = &values[number.as_u64().unwrap() as usize];
-                    let ours = ours.map(|value| typed(&value)).map_err(|error| error.message);
-                    differences.compare(ours, Ok(typed(expected)), about);
+                    let ours = ours.map(|value| with_type(&value)).map_err(|error| error.message);
+                    differences.compare(ours, Ok(with_type(expected)), about);
                 }
                 // go-cty panics or is nondeterministic here, so only check that the call returns.
                 Json::String(code) if code == "p" || code == "?" => {}

@@ -17,7 +17,7 @@ pub struct Permissions {
 }
 
 /// Permissions that bypass all others when unscoped, because subprocesses and native libraries are not sandboxed.
-const EVERYTHING: [&str; 3] = ["all", "run", "ffi"];
+const UNRESTRICTED_PERMISSIONS: [&str; 3] = ["all", "run", "ffi"];
 
 impl Permissions {
     /// Returns an `allow` entry that is equivalent to `all`, unless `all` is set.
@@ -29,7 +29,9 @@ impl Permissions {
         let mut entries = self.allow.iter().map(String::as_str);
         // With unscoped write access, a script could overwrite a program that it may run.
         let runs = !is_denied("run") && self.allow.iter().any(|entry| entry.starts_with("run="));
-        entries.find(|entry| (EVERYTHING.contains(entry) || (*entry == "write" && runs)) && !is_denied(entry))
+        entries.find(|entry| {
+            (UNRESTRICTED_PERMISSIONS.contains(entry) || (*entry == "write" && runs)) && !is_denied(entry)
+        })
     }
 }
 
@@ -54,7 +56,7 @@ impl Location {
             if !scheme.eq_ignore_ascii_case("file") {
                 return Ok(Self::Remote(script.to_owned()));
             }
-            return std::path::absolute(path_of_file_address(rest)).map(Self::File);
+            return std::path::absolute(file_url_to_path(rest)).map(Self::File);
         }
         if ["jsr:", "npm:", "data:"].iter().any(|scheme| script.starts_with(scheme)) {
             return Ok(Self::Remote(script.to_owned()));
@@ -70,7 +72,7 @@ impl Location {
         }
     }
 
-    fn argument(&self) -> OsString {
+    fn to_argument(&self) -> OsString {
         match self {
             Self::File(path) => path.into(),
             Self::Remote(specifier) => specifier.into(),
@@ -80,7 +82,7 @@ impl Location {
 
 /// Converts the part of a URL after `file://` to a percent-decoded path. Strips the host, query and fragment, and the
 /// slash before a Windows drive letter.
-fn path_of_file_address(rest: &str) -> PathBuf {
+fn file_url_to_path(rest: &str) -> PathBuf {
     let rest = rest.split(['?', '#']).next().unwrap_or_default();
     let path = rest.strip_prefix("localhost").filter(|path| path.starts_with('/')).unwrap_or(rest);
     let decoded = percent_encoding::percent_decode_str(path).decode_utf8_lossy().into_owned();
@@ -160,11 +162,11 @@ pub fn arguments(
     configuration: &ConfigurationFile,
     permissions: &Permissions,
 ) -> Vec<OsString> {
-    with_flags(mode, location, configuration, permissions.flags(Path::new(".")))
+    arguments_with_flags(mode, location, configuration, permissions.flags(Path::new(".")))
 }
 
 /// Deno's arguments for a script, with `flags` before the script.
-pub(crate) fn with_flags(
+pub(crate) fn arguments_with_flags(
     mode: Mode,
     location: &Location,
     configuration: &ConfigurationFile,
@@ -180,7 +182,7 @@ pub(crate) fn with_flags(
     // Stdin carries requests, so a prompt would hang.
     arguments.push("--no-prompt".into());
     arguments.extend(flags);
-    arguments.push(location.argument());
+    arguments.push(location.to_argument());
     arguments
 }
 
@@ -189,7 +191,7 @@ pub(crate) fn with_flags(
 mod tests {
     use super::*;
 
-    fn location(script: &str) -> Location {
+    fn parse_location(script: &str) -> Location {
         Location::parse(script, Path::new("/work dir")).unwrap()
     }
 
@@ -197,20 +199,20 @@ mod tests {
     fn parses_script_specifiers() {
         let file = |path: &str| Location::File(path.into());
         let remote = |text: &str| Location::Remote(text.into());
-        assert_eq!(location("script.ts"), file("/work dir/script.ts"));
-        assert_eq!(location("./a/script.ts"), file("/work dir/a/script.ts"));
-        assert_eq!(location("/a/script.ts"), file("/a/script.ts"));
-        assert_eq!(location("file:///a%20b/%C3%A9.ts"), file("/a b/é.ts"));
-        assert_eq!(location("FILE://localhost/a.ts?x#y"), file("/a.ts"));
-        assert_eq!(path_of_file_address("/C:/a.ts"), Path::new("C:/a.ts"));
-        assert_eq!(location("https://example.com/a.ts?x=1"), remote("https://example.com/a.ts?x=1"));
-        assert_eq!(location("jsr:@scope/package@1/entry"), remote("jsr:@scope/package@1/entry"));
-        assert_eq!(location("npm:package"), remote("npm:package"));
-        assert_eq!(location("data:application/typescript,1"), remote("data:application/typescript,1"));
-        assert_eq!(location("odd:name.ts"), file("/work dir/odd:name.ts"));
+        assert_eq!(parse_location("script.ts"), file("/work dir/script.ts"));
+        assert_eq!(parse_location("./a/script.ts"), file("/work dir/a/script.ts"));
+        assert_eq!(parse_location("/a/script.ts"), file("/a/script.ts"));
+        assert_eq!(parse_location("file:///a%20b/%C3%A9.ts"), file("/a b/é.ts"));
+        assert_eq!(parse_location("FILE://localhost/a.ts?x#y"), file("/a.ts"));
+        assert_eq!(file_url_to_path("/C:/a.ts"), Path::new("C:/a.ts"));
+        assert_eq!(parse_location("https://example.com/a.ts?x=1"), remote("https://example.com/a.ts?x=1"));
+        assert_eq!(parse_location("jsr:@scope/package@1/entry"), remote("jsr:@scope/package@1/entry"));
+        assert_eq!(parse_location("npm:package"), remote("npm:package"));
+        assert_eq!(parse_location("data:application/typescript,1"), remote("data:application/typescript,1"));
+        assert_eq!(parse_location("odd:name.ts"), file("/work dir/odd:name.ts"));
     }
 
-    fn line(configuration: Option<&str>, permissions: &Permissions) -> String {
+    fn command_line(configuration: Option<&str>, permissions: &Permissions) -> String {
         let configuration = ConfigurationFile::parse(configuration, Path::new("/here")).unwrap();
         let arguments = arguments(Mode::Run, &Location::File("/s.ts".into()), &configuration, permissions);
         arguments.join(&OsString::from(" ")).into_string().unwrap()
@@ -220,18 +222,18 @@ mod tests {
     fn builds_command_lines() {
         let list = |entries: &[&str]| entries.iter().map(|entry| entry.to_string()).collect::<Vec<_>>();
         let none = Permissions::default();
-        assert_eq!(line(None, &none), "run -q --no-prompt /s.ts");
-        assert_eq!(line(Some("deno.json"), &none), "run -q -c /here/deno.json --no-prompt /s.ts");
-        assert_eq!(line(Some("/dev/null"), &none), "run -q --no-config --no-prompt /s.ts");
+        assert_eq!(command_line(None, &none), "run -q --no-prompt /s.ts");
+        assert_eq!(command_line(Some("deno.json"), &none), "run -q -c /here/deno.json --no-prompt /s.ts");
+        assert_eq!(command_line(Some("/dev/null"), &none), "run -q --no-config --no-prompt /s.ts");
         let some =
             Permissions { all: false, allow: list(&["read", "net=host:443"]), deny: list(&["write", "env=A,B"]) };
         assert_eq!(
-            line(None, &some),
+            command_line(None, &some),
             "run -q --no-prompt --allow-read --allow-net=host:443 --deny-write --deny-env=A,B /s.ts"
         );
         let all = Permissions { all: true, ..some };
         assert_eq!(
-            line(None, &all),
+            command_line(None, &all),
             "run -q --no-prompt --allow-read --allow-net --allow-env --allow-run --allow-sys --allow-ffi --allow-import \
              --deny-write --deny-env=A,B /s.ts"
         );
@@ -240,7 +242,7 @@ mod tests {
             allow: list(&["env=A", "read", "env=B,A", "read=a"]),
             deny: list(&["net=a", "net"]),
         };
-        assert_eq!(line(None, &repeated), "run -q --no-prompt --allow-env=A,B --allow-read --deny-net /s.ts");
+        assert_eq!(command_line(None, &repeated), "run -q --no-prompt --allow-env=A,B --allow-read --deny-net /s.ts");
     }
 
     #[test]

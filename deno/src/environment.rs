@@ -17,7 +17,7 @@ pub enum Inherited {
 }
 
 /// The variables that Deno needs for caching, networking and temporary files, on all platforms.
-const NEEDED: [&str; 23] = [
+const REQUIRED_VARIABLES: [&str; 23] = [
     "APPDATA",
     "COMSPEC",
     "DENO_*",
@@ -47,25 +47,25 @@ impl Inherited {
     pub(super) fn apply(&self, command: &mut Command) {
         if let Self::Only(names) = self {
             command.env_clear();
-            command.envs(env::vars_os().filter(|(name, _)| is_passed(name, names)));
+            command.envs(env::vars_os().filter(|(name, _)| is_inherited(name, names)));
         }
     }
 }
 
-fn is_passed(name: &OsStr, names: &[String]) -> bool {
-    is_needed(name) || name.to_str().is_some_and(|name| names.iter().any(|pattern| fits(name, pattern)))
+fn is_inherited(name: &OsStr, names: &[String]) -> bool {
+    is_required(name) || name.to_str().is_some_and(|name| names.iter().any(|pattern| matches_pattern(name, pattern)))
 }
 
 /// Whether Deno itself needs the variable.
 #[doc(hidden)]
-pub fn is_needed(name: &OsStr) -> bool {
+pub fn is_required(name: &OsStr) -> bool {
     // Proxy variables use either case on Unix, and Windows ignores case.
     let name = name.to_str().map(str::to_ascii_uppercase);
-    name.is_some_and(|name| NEEDED.iter().any(|pattern| fits(&name, pattern)))
+    name.is_some_and(|name| REQUIRED_VARIABLES.iter().any(|pattern| matches_pattern(&name, pattern)))
 }
 
 /// Whether a variable matches a name or a `PREFIX*` pattern.
-pub(super) fn fits(name: &str, pattern: &str) -> bool {
+pub(super) fn matches_pattern(name: &str, pattern: &str) -> bool {
     pattern.strip_suffix('*').map_or(name == pattern, |start| name.starts_with(start))
 }
 
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn inherits_required_and_listed_variables() {
-        let passed = |name: &str| is_passed(OsStr::new(name), &["AWS_*".to_owned(), "TOKEN".to_owned()]);
+        let passed = |name: &str| is_inherited(OsStr::new(name), &["AWS_*".to_owned(), "TOKEN".to_owned()]);
         assert!(
             ["PATH", "HOME", "https_proxy", "npm_config_registry", "DENO_DIR", "AWS_REGION", "TOKEN"]
                 .into_iter()

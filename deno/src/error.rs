@@ -16,6 +16,10 @@ use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::time::Duration;
 
+// Released names.
+#[doc(hidden)]
+pub use self::PartialResponse as Begun;
+
 /// A failed script call. `Display` prints the summary, detail and advice.
 #[derive(Debug, Clone, thiserror::Error)]
 pub struct ScriptError {
@@ -94,7 +98,7 @@ pub enum ScriptErrorKind {
         /// Recent output.
         output: Box<Output>,
         /// A partially received response.
-        unfinished: Option<Box<Begun>>,
+        unfinished: Option<Box<PartialResponse>>,
     },
     /// The script closed stdout without exiting.
     OutputClosed {
@@ -112,7 +116,7 @@ pub enum ScriptErrorKind {
         /// Recent output.
         output: Box<Output>,
         /// A partially received response.
-        unfinished: Option<Box<Begun>>,
+        unfinished: Option<Box<PartialResponse>>,
     },
     /// The script returned an error.
     Refused {
@@ -171,7 +175,7 @@ pub enum ScriptErrorKind {
 
 /// A partially received response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Begun {
+pub struct PartialResponse {
     /// The start of the response, with values redacted.
     pub excerpt: String,
     /// The object ID in the response, if any.
@@ -180,7 +184,7 @@ pub struct Begun {
 
 impl ScriptErrorKind {
     /// Wraps an error response. The caller must redact it with the secrets of its own call.
-    pub(crate) fn refused(error: RpcError) -> Self {
+    pub(crate) fn from_rpc_error(error: RpcError) -> Self {
         Self::Refused { error: Box::new(error), uncaught: None }
     }
 
@@ -258,7 +262,7 @@ pub struct Output {
 impl Output {
     /// Formats both streams for an error message. Empty if there was no output.
     #[doc(hidden)]
-    pub fn quoted(&self) -> String {
+    pub fn format_streams(&self) -> String {
         let stderr = without_backtrace(&self.stderr);
         let part = |title: &str, lines: &[String]| match lines {
             [] => String::new(),
@@ -330,7 +334,7 @@ impl ScriptError {
     }
 
     /// Attributes `reason` to the `configure` method.
-    fn of_configure(&self, reason: &ScriptErrorKind) -> Self {
+    fn configure_error(&self, reason: &ScriptErrorKind) -> Self {
         Self { script: self.script.clone(), method: Some("configure".to_owned()), kind: reason.clone() }
     }
 
@@ -348,10 +352,13 @@ impl ScriptError {
             }
             Kind::NotStarted { program, reason } => format!("Failed to run {}: {reason}.", program.display()),
             Kind::EndedAtStart { exit, output } => {
-                format!("The process terminated with {exit} before responding to \"health\".{}", output.quoted())
+                format!(
+                    "The process terminated with {exit} before responding to \"health\".{}",
+                    output.format_streams()
+                )
             }
             Kind::StartTimeout { limit, output } => {
-                format!("The initial \"health\" request timed out after {limit:?}.{}", output.quoted())
+                format!("The initial \"health\" request timed out after {limit:?}.{}", output.format_streams())
             }
             Kind::NotHealthy { answer } => {
                 format!("Invalid \"health\" response: expected {{\"ok\": true}}, found {answer}.")
@@ -359,24 +366,28 @@ impl ScriptError {
             Kind::NotServing { status } => {
                 format!("GET /health returned status {status}; expected 204.")
             }
-            Kind::NotConfigured { reason } => self.of_configure(reason).detail(),
+            Kind::NotConfigured { reason } => self.configure_error(reason).detail(),
             Kind::Ended { exit, output, unfinished } => {
                 format!(
                     "The process terminated with {exit} during \"{method}\".{}{}",
-                    begun(unfinished),
-                    output.quoted()
+                    format_partial_response(unfinished),
+                    output.format_streams()
                 )
             }
             Kind::OutputClosed { output } => {
                 format!(
                     "The process closed stdout during \"{method}\" without responding or exiting.{}",
-                    output.quoted()
+                    output.format_streams()
                 )
             }
             Kind::CallTimeout { limit, output, unfinished, .. } => {
-                format!("\"{method}\" did not complete within {limit:?}.{}{}", begun(unfinished), output.quoted())
+                format!(
+                    "\"{method}\" did not complete within {limit:?}.{}{}",
+                    format_partial_response(unfinished),
+                    output.format_streams()
+                )
             }
-            Kind::Refused { error, uncaught } => refused(method, error, uncaught.as_deref()),
+            Kind::Refused { error, uncaught } => format_rpc_error(method, error, uncaught.as_deref()),
             Kind::PermissionDenied { message, .. } => match &self.method {
                 Some(method) => format!("\"{method}\" failed: {message}."),
                 None => format!("Startup failed: {message}."),
@@ -405,11 +416,11 @@ impl ScriptError {
     }
 }
 
-fn begun(unfinished: &Option<Box<Begun>>) -> String {
+fn format_partial_response(unfinished: &Option<Box<PartialResponse>>) -> String {
     unfinished.as_ref().map_or_else(String::new, |begun| format!(" The response was incomplete:\n  {}", begun.excerpt))
 }
 
-fn refused(method: &str, error: &RpcError, uncaught: Option<&str>) -> String {
+fn format_rpc_error(method: &str, error: &RpcError, uncaught: Option<&str>) -> String {
     let message = if error.message.is_empty() { "no message" } else { &error.message };
     let mut text = format!("\"{method}\" failed: {message} (code {})", error.code);
     if let Some(uncaught) = uncaught {

@@ -150,14 +150,14 @@ impl FindError {
             Self::NotAllowed { .. } => {
                 "Set `deno_download = true`, or install a matching Deno version and select it with PATH or `deno_binary_path`."
             }
-            Self::NotInstalled { advice, .. } => return sentence(advice),
+            Self::NotInstalled { advice, .. } => return to_sentence(advice),
         };
         text.to_owned()
     }
 }
 
 /// Converts a lowercase hint to a sentence.
-fn sentence(hint: &str) -> String {
+fn to_sentence(hint: &str) -> String {
     let (first, rest) = hint.split_at_checked(1).unwrap_or(("", hint));
     format!("{}{}.", first.to_uppercase(), rest.trim_end_matches('.'))
 }
@@ -176,14 +176,14 @@ impl DenoSource {
     ///
     /// An invalid explicit path is an error, because a fallback could silently select a different version.
     pub fn find(&self) -> Result<PathBuf, FindError> {
-        match self.given() {
+        match self.explicit_path() {
             Some((path, origin)) => self.resolve(path, origin),
-            None => self.on_path(OsStr::new("deno")).ok_or(FindError::Missing),
+            None => self.find_on_path(OsStr::new("deno")).ok_or(FindError::Missing),
         }
     }
 
     /// The explicitly specified path and its origin.
-    pub(super) fn given(&self) -> Option<(&OsStr, &'static str)> {
+    pub(super) fn explicit_path(&self) -> Option<(&OsStr, &'static str)> {
         let configured = self.configured.as_deref().map(|path| (OsStr::new(path), "`deno_binary_path`"));
         let variable = self.variable.as_deref().map(|path| (path, "the environment variable DENOBRIDGE_DENO"));
         configured.or(variable)
@@ -193,14 +193,14 @@ impl DenoSource {
         let path = Path::new(given);
         let shown = || given.to_string_lossy().into_owned();
         if path.components().count() == 1 && !path.is_absolute() && !shown().starts_with('.') {
-            return self.on_path(given).ok_or_else(|| FindError::NotOnPath { origin, name: shown() });
+            return self.find_on_path(given).ok_or_else(|| FindError::NotOnPath { origin, name: shown() });
         }
         // Absolute, because scripts may be started in another working directory.
         let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         which::which(absolute).map_err(|_| FindError::NotExecutable { origin, path: shown() })
     }
 
-    fn on_path(&self, name: &OsStr) -> Option<PathBuf> {
+    fn find_on_path(&self, name: &OsStr) -> Option<PathBuf> {
         // `absolute` rejects empty entries, which would otherwise mean the working directory.
         let mut folders = env::split_paths(self.search_path.as_deref()?).flat_map(std::path::absolute);
         folders.find_map(|folder| which::which(folder.join(name)).ok())

@@ -13,11 +13,11 @@ use serde_json::Value;
 pub(crate) use salvage::object_id;
 
 /// Longer stray lines are emitted in pieces.
-const STRAY_PIECE: usize = super::stderr::LONGEST_LINE;
+const STRAY_CHUNK_SIZE: usize = super::stderr::MAX_LINE_LENGTH;
 /// Identifies a response after other text on the same line. JSON-RPC libraries write this field first.
-const ANSWER_START: &[u8] = b"{\"jsonrpc\"";
+const RESPONSE_PREFIX: &[u8] = b"{\"jsonrpc\"";
 /// Fields that distinguish a malformed message from a printed object, which is stray text.
-const MESSAGE_MEMBERS: [&[u8]; 4] = [b"\"jsonrpc\"", b"\"result\"", b"\"error\"", b"\"id\""];
+const MESSAGE_FIELDS: [&[u8]; 4] = [b"\"jsonrpc\"", b"\"result\"", b"\"error\"", b"\"id\""];
 
 /// A unit of script output.
 #[derive(Debug, PartialEq)]
@@ -27,7 +27,7 @@ pub(crate) enum Frame {
     /// A line that is not JSON.
     Stray(String),
     /// A malformed message.
-    Broken {
+    Malformed {
         /// The line that contains the syntax error.
         line: String,
         /// The parse error.
@@ -45,7 +45,7 @@ pub(crate) enum Frame {
 }
 
 /// Tests whether a value is the response to a pending call.
-type IsAwaited = Box<dyn Fn(&Value) -> bool + Send>;
+type ResponsePredicate = Box<dyn Fn(&Value) -> bool + Send>;
 
 /// An incremental frame decoder.
 pub(crate) struct Framer {
@@ -54,34 +54,34 @@ pub(crate) struct Framer {
     /// The number of bytes of `buffer` already scanned.
     seen: usize,
     state: State,
-    grammar: Grammar,
+    grammar: JsonScanner,
     longest: usize,
-    is_awaited: IsAwaited,
+    is_awaited: ResponsePredicate,
 }
 
 enum State {
     /// Between values.
-    Between,
+    Idle,
     /// In a line that is not JSON.
     Stray,
     /// In a value.
     Value,
     /// Waiting for the end of the line that has a syntax error at this offset. Holds the parser's message if the brackets
     /// were balanced but the content was invalid.
-    Damaged(usize, Option<String>),
+    Malformed(usize, Option<String>),
     /// A message was too long; the rest is dropped.
-    Lost,
+    Discarding,
 }
 
 impl Framer {
     /// `longest` is the maximum message size in bytes.
     pub(crate) fn new(longest: usize) -> Self {
-        let (state, grammar) = (State::Between, Grammar::default());
+        let (state, grammar) = (State::Idle, JsonScanner::default());
         Self { buffer: Vec::new(), seen: 0, state, grammar, longest, is_awaited: Box::new(|_| false) }
     }
 
     /// Recovers a response that satisfies `is_awaited` even if earlier output opened a value and never closed it.
-    pub(crate) fn awaiting(self, is_awaited: impl Fn(&Value) -> bool + Send + 'static) -> Self {
+    pub(crate) fn with_response_predicate(self, is_awaited: impl Fn(&Value) -> bool + Send + 'static) -> Self {
         Self { is_awaited: Box::new(is_awaited), ..self }
     }
 
@@ -101,40 +101,40 @@ impl Framer {
     }
 
     /// An excerpt of the partially received message, for errors.
-    pub(crate) fn unfinished(&self) -> Option<String> {
-        let open = matches!(self.state, State::Value | State::Damaged(..)) && looks_like_message(&self.buffer);
+    pub(crate) fn partial_excerpt(&self) -> Option<String> {
+        let open = matches!(self.state, State::Value | State::Malformed(..)) && looks_like_message(&self.buffer);
         // This runs after every chunk, so it must not scan the whole message.
-        let sound = if let State::Damaged(at, _) = self.state { at } else { self.seen };
-        open.then(|| excerpt::beginning(self.head(), sound))
+        let sound = if let State::Malformed(at, _) = self.state { at } else { self.seen };
+        open.then(|| excerpt::message_prefix(self.head(), sound))
     }
 
     /// The `id` of the object in the result of an unfinished message, if that is near its start.
-    pub(crate) fn unfinished_object(&self) -> Option<String> {
+    pub(crate) fn partial_object_id(&self) -> Option<String> {
         object_id(self.head())
     }
 
     fn head(&self) -> &[u8] {
-        &self.buffer[..self.buffer.len().min(HEAD)]
+        &self.buffer[..self.buffer.len().min(ID_SEARCH_BYTES)]
     }
 
     /// Advances the state machine. Returns `false` if it needs more input.
     fn step(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
         match &mut self.state {
-            State::Between => self.begin(),
-            State::Stray => self.stray(frames, ended),
-            State::Value => self.value(frames, ended),
-            State::Damaged(at, reason) => {
+            State::Idle => self.start_frame(),
+            State::Stray => self.scan_stray(frames, ended),
+            State::Value => self.scan_value(frames, ended),
+            State::Malformed(at, reason) => {
                 let (at, reason) = (*at, reason.clone());
-                self.damaged(at, reason, frames, ended)
+                self.scan_malformed(at, reason, frames, ended)
             }
-            State::Lost => {
+            State::Discarding => {
                 self.buffer.clear();
                 false
             }
         }
     }
 
-    fn begin(&mut self) -> bool {
+    fn start_frame(&mut self) -> bool {
         let is_space = |byte: &u8| byte.is_ascii_whitespace();
         let blank = self.buffer.iter().take_while(|byte| is_space(byte)).count();
         self.drop_front(blank);
@@ -144,7 +144,7 @@ impl Framer {
         match self.buffer.first() {
             None => return false,
             Some(b'{' | b'[') => {
-                self.grammar = Grammar::default();
+                self.grammar = JsonScanner::default();
                 self.state = State::Value;
             }
             Some(_) => self.state = State::Stray,
@@ -152,29 +152,29 @@ impl Framer {
         true
     }
 
-    fn stray(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
-        let end = find(&self.buffer[self.seen..], b"\n").map(|index| self.seen + index);
+    fn scan_stray(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
+        let end = find_bytes(&self.buffer[self.seen..], b"\n").map(|index| self.seen + index);
         // The start of a response may span two chunks, so overlap the previous scan.
-        let from = self.seen.saturating_sub(ANSWER_START.len());
+        let from = self.seen.saturating_sub(RESPONSE_PREFIX.len());
         let stop = end.unwrap_or(self.buffer.len());
-        if let Some(index) = find(&self.buffer[from..stop], ANSWER_START) {
+        if let Some(index) = find_bytes(&self.buffer[from..stop], RESPONSE_PREFIX) {
             let cut = from + index;
-            frames.push(Frame::Stray(text(&self.buffer[..cut])));
+            frames.push(Frame::Stray(decode_lossy(&self.buffer[..cut])));
             self.drop_front(cut);
-            self.state = State::Between;
+            self.state = State::Idle;
             return true;
         }
         match end {
             Some(end) => {
-                frames.push(Frame::Stray(text(&self.buffer[..end])));
+                frames.push(Frame::Stray(decode_lossy(&self.buffer[..end])));
                 self.drop_front(end + 1);
-                self.state = State::Between;
+                self.state = State::Idle;
                 true
             }
-            None if ended || self.buffer.len() > STRAY_PIECE => {
+            None if ended || self.buffer.len() > STRAY_CHUNK_SIZE => {
                 // Retain the last bytes, which may start a response.
-                let cut = if ended { stop } else { stop - ANSWER_START.len() };
-                frames.push(Frame::Stray(text(&self.buffer[..cut])));
+                let cut = if ended { stop } else { stop - RESPONSE_PREFIX.len() };
+                frames.push(Frame::Stray(decode_lossy(&self.buffer[..cut])));
                 self.drop_front(cut);
                 ended && !self.buffer.is_empty()
             }
@@ -185,15 +185,15 @@ impl Framer {
         }
     }
 
-    fn value(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
-        let line_end = find(&self.buffer[self.seen..], b"\n").map(|index| self.seen + index);
+    fn scan_value(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
+        let line_end = find_bytes(&self.buffer[self.seen..], b"\n").map(|index| self.seen + index);
         // Fast path: almost every message is exactly one line.
         if let Some(end) = line_end.filter(|end| self.seen == 0 && *end <= self.longest)
             && let Ok(value) = serde_json::from_slice(&self.buffer[..end])
         {
             frames.push(Frame::Value(value));
             self.drop_front(end + 1);
-            self.state = State::Between;
+            self.state = State::Idle;
             return true;
         }
         let line = self.seen..line_end.map_or(self.buffer.len(), |end| end + 1);
@@ -201,37 +201,37 @@ impl Framer {
         self.seen += used;
         if self.seen > self.longest {
             frames.push(Frame::TooLarge { object: object_id(self.head()) });
-            self.state = State::Lost;
+            self.state = State::Discarding;
             return true;
         }
         match verdict {
-            Verdict::Complete => match lenient::parse(&self.buffer[..self.seen]) {
+            ScanStatus::Complete => match lenient::parse(&self.buffer[..self.seen]) {
                 Ok(value) => {
                     frames.push(Frame::Value(value));
                     self.drop_front(self.seen);
-                    self.state = State::Between;
+                    self.state = State::Idle;
                 }
                 // The brackets are balanced but the content is invalid, such as `01` or invalid UTF-8.
                 Err(error) => {
-                    self.seen = index_of(&self.buffer, error.line(), error.column()).min(self.seen - 1);
-                    self.state = State::Damaged(self.seen, Some(reason(&error)));
+                    self.seen = byte_offset(&self.buffer, error.line(), error.column()).min(self.seen - 1);
+                    self.state = State::Malformed(self.seen, Some(error_reason(&error)));
                 }
             },
-            Verdict::Invalid => self.state = State::Damaged(self.seen, None),
-            Verdict::More if let Some(end) = line_end => _ = self.cut_before_answer(end, frames),
-            Verdict::More if ended => self.state = State::Damaged(self.seen, None),
-            Verdict::More => return false,
+            ScanStatus::Invalid => self.state = State::Malformed(self.seen, None),
+            ScanStatus::Incomplete if let Some(end) = line_end => _ = self.split_before_response(end, frames),
+            ScanStatus::Incomplete if ended => self.state = State::Malformed(self.seen, None),
+            ScanStatus::Incomplete => return false,
         }
         true
     }
 
-    fn damaged(&mut self, at: usize, known: Option<String>, frames: &mut Vec<Frame>, ended: bool) -> bool {
-        let end = match find(&self.buffer[self.seen..], b"\n") {
+    fn scan_malformed(&mut self, at: usize, known: Option<String>, frames: &mut Vec<Frame>, ended: bool) -> bool {
+        let end = match find_bytes(&self.buffer[self.seen..], b"\n") {
             Some(index) => self.seen + index,
             None if ended => self.buffer.len(),
             None if self.buffer.len() > self.longest => {
                 frames.push(Frame::TooLarge { object: object_id(self.head()) });
-                self.state = State::Lost;
+                self.state = State::Discarding;
                 return true;
             }
             None => {
@@ -239,42 +239,42 @@ impl Framer {
                 return false;
             }
         };
-        if self.cut_before_answer(end, frames) {
+        if self.split_before_response(end, frames) {
             return true;
         }
         let line_start = self.buffer[..at].iter().rposition(|byte| *byte == b'\n').map_or(0, |i| i + 1);
         // Only consider input before the error, so a stray brace cannot swallow the next response.
         let judged = if line_start == 0 { end } else { at };
         if looks_like_message(&self.buffer[..judged]) {
-            frames.push(Frame::Broken {
-                line: excerpt::around(&self.buffer[line_start..end], at - line_start),
-                reason: known.unwrap_or_else(|| reason_at(&self.buffer, at)),
-                head: text(&self.buffer[..at.min(HEAD)]),
+            frames.push(Frame::Malformed {
+                line: excerpt::around_error(&self.buffer[line_start..end], at - line_start),
+                reason: known.unwrap_or_else(|| error_reason_at(&self.buffer, at)),
+                head: decode_lossy(&self.buffer[..at.min(ID_SEARCH_BYTES)]),
                 object: object_id(&self.buffer[..at]),
             });
             self.drop_front((end + 1).min(self.buffer.len()));
         } else {
-            let first = find(&self.buffer, b"\n").unwrap_or(self.buffer.len());
-            frames.push(Frame::Stray(text(&self.buffer[..first])));
+            let first = find_bytes(&self.buffer, b"\n").unwrap_or(self.buffer.len());
+            frames.push(Frame::Stray(decode_lossy(&self.buffer[..first])));
             self.drop_front((first + 1).min(self.buffer.len()));
         }
-        self.state = State::Between;
+        self.state = State::Idle;
         true
     }
 
     /// If the line ending at `end` holds an awaited response, emits everything before it as stray text and returns
     /// `true`.
-    fn cut_before_answer(&mut self, end: usize, frames: &mut Vec<Frame>) -> bool {
-        let Some(start) = self.answer_on_line(end) else { return false };
-        let before = self.buffer[..start].split(|byte| *byte == b'\n').map(text);
+    fn split_before_response(&mut self, end: usize, frames: &mut Vec<Frame>) -> bool {
+        let Some(start) = self.find_response_on_line(end) else { return false };
+        let before = self.buffer[..start].split(|byte| *byte == b'\n').map(decode_lossy);
         frames.extend(before.filter(|line| !line.is_empty()).map(Frame::Stray));
         self.drop_front(start);
-        self.state = State::Between;
+        self.state = State::Idle;
         true
     }
 
     /// The offset of an awaited response that extends to the end of the line.
-    fn answer_on_line(&self, end: usize) -> Option<usize> {
+    fn find_response_on_line(&self, end: usize) -> Option<usize> {
         let line_start = self.buffer[..end].iter().rposition(|byte| *byte == b'\n').map_or(0, |index| index + 1);
         let line = self.buffer[line_start..end].trim_ascii_end();
         if !line.ends_with(b"}") {
@@ -283,7 +283,7 @@ impl Framer {
         // Skip the start of the current value, which has no text before it.
         let start = match line_start > 0 && line.starts_with(b"{") {
             true => 0,
-            false => 1 + find(&line[1..], ANSWER_START)?,
+            false => 1 + find_bytes(&line[1..], RESPONSE_PREFIX)?,
         };
         let value = lenient::parse(&line[start..]).ok()?;
         (self.is_awaited)(&value).then_some(line_start + start)
@@ -300,62 +300,62 @@ impl Framer {
 }
 
 /// The number of leading bytes to search for an ID.
-const HEAD: usize = 4 << 10;
+const ID_SEARCH_BYTES: usize = 4 << 10;
 
 /// Returns a redacted excerpt of invalid JSON, and the parse error.
-pub(crate) fn damage(text: &[u8], error: &serde_json::Error) -> (String, String) {
-    let at = index_of(text, error.line(), error.column()).min(text.len());
-    (excerpt::around(text, at), reason(error))
+pub(crate) fn describe_syntax_error(text: &[u8], error: &serde_json::Error) -> (String, String) {
+    let at = byte_offset(text, error.line(), error.column()).min(text.len());
+    (excerpt::around_error(text, at), error_reason(error))
 }
 
-fn find(haystack: &[u8], needle: &[u8]) -> Option<usize> {
+fn find_bytes(haystack: &[u8], needle: &[u8]) -> Option<usize> {
     match needle {
         [byte] => haystack.iter().position(|other| other == byte),
         _ => haystack.windows(needle.len()).position(|window| window == needle),
     }
 }
 
-fn text(bytes: &[u8]) -> String {
+fn decode_lossy(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).trim_end().to_owned()
 }
 
 fn looks_like_message(bytes: &[u8]) -> bool {
-    let head = &bytes[..bytes.len().min(HEAD)];
-    MESSAGE_MEMBERS.iter().any(|member| find(head, member).is_some())
+    let head = &bytes[..bytes.len().min(ID_SEARCH_BYTES)];
+    MESSAGE_FIELDS.iter().any(|member| find_bytes(head, member).is_some())
 }
 
 /// serde_json counts lines and columns from one, columns in bytes.
-fn index_of(bytes: &[u8], line: usize, column: usize) -> usize {
+fn byte_offset(bytes: &[u8], line: usize, column: usize) -> usize {
     let start =
         bytes.split_inclusive(|byte| *byte == b'\n').take(line.saturating_sub(1)).map(<[u8]>::len).sum::<usize>();
     start + column.saturating_sub(1)
 }
 
 /// The parse error without its position, which is relative to the message.
-fn reason(error: &serde_json::Error) -> String {
+fn error_reason(error: &serde_json::Error) -> String {
     let text = error.to_string();
     text.split(" at line ").next().unwrap_or_default().to_owned()
 }
 
-fn reason_at(bytes: &[u8], at: usize) -> String {
+fn error_reason_at(bytes: &[u8], at: usize) -> String {
     if at >= bytes.len() {
         return "unexpected end of input".to_owned();
     }
     match serde_json::from_slice::<serde::de::IgnoredAny>(bytes) {
-        Err(error) => reason(&error),
+        Err(error) => error_reason(&error),
         Ok(_) => "invalid JSON".to_owned(),
     }
 }
 
-enum Verdict {
-    More,
+enum ScanStatus {
+    Incomplete,
     Complete,
     Invalid,
 }
 
 /// Tracks enough JSON syntax to find a value's end or first invalid byte. serde_json validates numbers and literals.
 #[derive(Default)]
-struct Grammar {
+struct JsonScanner {
     /// The open brackets, outermost first; true for an object.
     open: Vec<bool>,
     expect: Expect,
@@ -377,40 +377,40 @@ enum Expect {
 enum Token {
     #[default]
     None,
-    Text,
+    String,
     Escape,
     Literal,
 }
 
-impl Grammar {
+impl JsonScanner {
     /// How many bytes belong to the value, and whether it is complete.
-    fn scan(&mut self, bytes: &[u8]) -> (usize, Verdict) {
+    fn scan(&mut self, bytes: &[u8]) -> (usize, ScanStatus) {
         for (index, &byte) in bytes.iter().enumerate() {
             match self.token {
-                Token::Text => match byte {
+                Token::String => match byte {
                     b'"' => self.token = Token::None,
                     b'\\' => self.token = Token::Escape,
-                    0..=0x1F => return (index, Verdict::Invalid),
+                    0..=0x1F => return (index, ScanStatus::Invalid),
                     _ => {}
                 },
-                Token::Escape => self.token = Token::Text,
+                Token::Escape => self.token = Token::String,
                 Token::Literal if byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'-' | b'.') => {}
                 Token::Literal | Token::None => {
                     self.token = Token::None;
-                    if !self.between(byte) {
-                        return (index, Verdict::Invalid);
+                    if !self.consume_structural(byte) {
+                        return (index, ScanStatus::Invalid);
                     }
                     if self.open.is_empty() {
-                        return (index + 1, Verdict::Complete);
+                        return (index + 1, ScanStatus::Complete);
                     }
                 }
             }
         }
-        (bytes.len(), Verdict::More)
+        (bytes.len(), ScanStatus::Incomplete)
     }
 
     /// Consumes a byte outside strings and literals. Returns `false` if it is invalid here.
-    fn between(&mut self, byte: u8) -> bool {
+    fn consume_structural(&mut self, byte: u8) -> bool {
         use Expect::{Colon, CommaOrEnd, Name, NameOrEnd, Value, ValueOrEnd};
         let in_object = self.open.last().copied().unwrap_or(false);
         match (byte, self.expect) {
@@ -430,11 +430,11 @@ impl Grammar {
             (b',', CommaOrEnd) => self.expect = if in_object { Name } else { Value },
             (b':', Colon) => self.expect = Value,
             (b'"', Name | NameOrEnd) => {
-                self.token = Token::Text;
+                self.token = Token::String;
                 self.expect = Colon;
             }
             (b'"', Value | ValueOrEnd) => {
-                self.token = Token::Text;
+                self.token = Token::String;
                 self.expect = CommaOrEnd;
             }
             (b'-' | b'0'..=b'9' | b't' | b'f' | b'n', Value | ValueOrEnd) => {

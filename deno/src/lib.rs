@@ -59,4 +59,8 @@ pub use log::{LogLevel, LogSink, NoLog};
 pub use pool::{Pool, PoolOptions, ScriptSpec};
 pub use process::{CallOptions, ProgressSink};
 pub use program::{Deno, Search};
-pub use version::VersionWish;
+pub use version::VersionRequest;
+
+// Released names.
+#[doc(hidden)]
+pub use self::VersionRequest as VersionWish;

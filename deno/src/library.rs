@@ -56,7 +56,7 @@ pub(crate) fn extract() -> io::Result<PathBuf> {
 /// The file that an import specifier refers to, if it names the library in any registry and version.
 ///
 /// An unknown subpath is returned as a file name, so that the import fails without a request to the registry.
-pub fn module_of(specifier: &str) -> Option<&str> {
+pub fn module_for_specifier(specifier: &str) -> Option<&str> {
     let name = ["jsr:/", "jsr:", "npm:/", "npm:"].iter().find_map(|scheme| specifier.strip_prefix(scheme));
     let rest = name.unwrap_or(specifier).strip_prefix(NAME)?;
     let (version, subpath) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
@@ -83,8 +83,8 @@ mod tests {
 
     #[test]
     fn ignores_similar_package_names() {
-        assert_eq!(module_of("jsr:/@denobridge/script-sdk@~0.1.3/testing"), Some("testing.ts"));
-        assert_eq!(module_of("jsr:@denobridge/script-sdk-extras"), None);
-        assert_eq!(module_of("./@denobridge/script-sdk"), None);
+        assert_eq!(module_for_specifier("jsr:/@denobridge/script-sdk@~0.1.3/testing"), Some("testing.ts"));
+        assert_eq!(module_for_specifier("jsr:@denobridge/script-sdk-extras"), None);
+        assert_eq!(module_for_specifier("./@denobridge/script-sdk"), None);
     }
 }

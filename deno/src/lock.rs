@@ -61,7 +61,7 @@ impl LockFile {
         loop {
             let file = File::options().append(true).read(true).create(true).open(&path)?;
             match file.try_lock() {
-                Ok(()) if is_at(&file, &path)? => return Ok(Self { path, _file: file }),
+                Ok(()) if is_same_file(&file, &path)? => return Ok(Self { path, _file: file }),
                 Ok(()) | Err(TryLockError::WouldBlock) => tokio::time::sleep(POLL_INTERVAL).await,
                 Err(TryLockError::Error(error)) => return Err(error),
             }
@@ -80,14 +80,14 @@ impl Drop for LockFile {
 
 /// Whether `path` still names `file`. The previous holder removes the file before it releases the lock.
 #[cfg(unix)]
-fn is_at(file: &File, path: &Path) -> io::Result<bool> {
+fn is_same_file(file: &File, path: &Path) -> io::Result<bool> {
     use std::os::unix::fs::MetadataExt as _;
     let opened = file.metadata()?;
     Ok(fs::metadata(path).is_ok_and(|named| (named.dev(), named.ino()) == (opened.dev(), opened.ino())))
 }
 
 #[cfg(not(unix))]
-fn is_at(_: &File, path: &Path) -> io::Result<bool> {
+fn is_same_file(_: &File, path: &Path) -> io::Result<bool> {
     path.try_exists()
 }
 

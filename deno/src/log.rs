@@ -18,14 +18,14 @@ pub enum LogLevel {
 /// A line may start with a systemd priority: `<3>` error, `<4>` warning, `<5>` or `<6>` info, `<7>` debug. The script SDK
 /// adds one to `console.*` output. Indented lines and closing brackets inherit the level of the previous line.
 #[derive(Debug, Default)]
-pub(crate) struct Levels {
+pub(crate) struct LevelParser {
     last: Option<LogLevel>,
 }
 
-impl Levels {
+impl LevelParser {
     /// The level of the next line, and the line without its priority.
-    pub(crate) fn of<'line>(&mut self, line: &'line str) -> (LogLevel, &'line str) {
-        let (level, text) = match priority(line) {
+    pub(crate) fn parse_line<'line>(&mut self, line: &'line str) -> (LogLevel, &'line str) {
+        let (level, text) = match parse_priority(line) {
             Some((level, text)) => (Some(level), text),
             None if line.starts_with([' ', '\t', '}', ']', ')']) => (self.last, line),
             None => (None, line),
@@ -35,7 +35,7 @@ impl Levels {
     }
 }
 
-fn priority(line: &str) -> Option<(LogLevel, &str)> {
+fn parse_priority(line: &str) -> Option<(LogLevel, &str)> {
     let (digit, text) = line.strip_prefix('<')?.split_once('>')?;
     let level = match digit {
         "0" | "1" | "2" | "3" => LogLevel::Error,
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn continuation_lines_inherit_level() {
-        let mut levels = Levels::default();
+        let mut levels = LevelParser::default();
         let lines = [
             ("<4>careful {", LogLevel::Warning, "careful {"),
             ("  a: 1", LogLevel::Warning, "  a: 1"),
@@ -81,7 +81,7 @@ mod tests {
             ("<42>", LogLevel::Debug, "<42>"),
         ];
         for (line, level, text) in lines {
-            assert_eq!(levels.of(line), (level, text), "{line}");
+            assert_eq!(levels.parse_line(line), (level, text), "{line}");
         }
     }
 }

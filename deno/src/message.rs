@@ -44,28 +44,30 @@ struct Request<'p> {
 }
 
 /// Encodes a request. `params` must be an object.
-pub(crate) fn request(id: u64, method: &str, params: &Value) -> Vec<u8> {
-    line(&Request { jsonrpc: "2.0", id, method, params })
+pub(crate) fn encode_request(id: u64, method: &str, params: &Value) -> Vec<u8> {
+    encode_line(&Request { jsonrpc: "2.0", id, method, params })
 }
 
 /// Encodes a notification.
-pub(crate) fn notification(method: &str, params: &Value) -> Vec<u8> {
-    line(&json!({ "jsonrpc": "2.0", "method": method, "params": params }))
+pub(crate) fn encode_notification(method: &str, params: &Value) -> Vec<u8> {
+    encode_line(&json!({ "jsonrpc": "2.0", "method": method, "params": params }))
 }
 
 /// Encodes the response to a request from the script: null, or an error for an unknown method.
-pub(crate) fn response(id: &Value, unknown_method: Option<&str>) -> Vec<u8> {
-    let Some(method) = unknown_method else { return line(&json!({ "jsonrpc": "2.0", "id": id, "result": null })) };
+pub(crate) fn encode_response(id: &Value, unknown_method: Option<&str>) -> Vec<u8> {
+    let Some(method) = unknown_method else {
+        return encode_line(&json!({ "jsonrpc": "2.0", "id": id, "result": null }));
+    };
     let error = json!({ "code": METHOD_NOT_FOUND, "message": format!("Method not found: {method}") });
-    line(&json!({ "jsonrpc": "2.0", "id": id, "error": error }))
+    encode_line(&json!({ "jsonrpc": "2.0", "id": id, "error": error }))
 }
 
 /// Encodes the response to a request from the script that failed.
-pub(crate) fn failure(id: &Value, reason: &str) -> Vec<u8> {
-    line(&json!({ "jsonrpc": "2.0", "id": id, "error": { "code": INTERNAL_ERROR, "message": reason } }))
+pub(crate) fn encode_error(id: &Value, reason: &str) -> Vec<u8> {
+    encode_line(&json!({ "jsonrpc": "2.0", "id": id, "error": { "code": INTERNAL_ERROR, "message": reason } }))
 }
 
-fn line(message: &impl Serialize) -> Vec<u8> {
+fn encode_line(message: &impl Serialize) -> Vec<u8> {
     let mut line = Vec::with_capacity(256);
     // Serializing JSON values to memory cannot fail.
     let written = serde_json::to_writer(&mut line, message);
@@ -75,18 +77,18 @@ fn line(message: &impl Serialize) -> Vec<u8> {
 }
 
 /// The messages in a JSON value; an array is a JSON-RPC batch.
-pub(crate) fn messages(value: Value) -> Vec<Message> {
+pub(crate) fn parse_messages(value: Value) -> Vec<Message> {
     match value {
         Value::Array(items) if !items.is_empty() && items.iter().all(Value::is_object) => {
-            items.into_iter().map(message).collect()
+            items.into_iter().map(parse_message).collect()
         }
-        other => vec![message(other)],
+        other => vec![parse_message(other)],
     }
 }
 
 /// Parses a message leniently: `jsonrpc` is optional, IDs may be strings, and a missing `result` (from a handler that
 /// returned `undefined`) is null.
-fn message(value: Value) -> Message {
+fn parse_message(value: Value) -> Message {
     let Value::Object(mut members) = value else { return Message::Other(value) };
     if let Some(Value::String(method)) = members.get("method") {
         let method = method.clone();
@@ -111,7 +113,7 @@ fn message(value: Value) -> Message {
 }
 
 /// The request ID, if `value` is a response.
-pub(crate) fn answered(value: &Value) -> Option<u64> {
+pub(crate) fn response_id(value: &Value) -> Option<u64> {
     let is_answer = value.get("method").is_none() && (value.get("result").is_some() || value.get("error").is_some());
     if is_answer { value.get("id").and_then(read_id) } else { None }
 }
@@ -160,25 +162,25 @@ mod tests {
 
     #[test]
     fn parses_responses() {
-        assert_eq!(message(json!({"jsonrpc": "2.0", "id": 1, "result": {"a": 1}})), ok(1, json!({"a": 1})));
-        assert_eq!(message(json!({"id": "1", "result": null})), ok(1, Value::Null));
-        assert_eq!(message(json!({"id": 1})), ok(1, Value::Null));
-        assert_eq!(message(json!({"id": 1, "error": null, "result": 2})), ok(1, json!(2)));
+        assert_eq!(parse_message(json!({"jsonrpc": "2.0", "id": 1, "result": {"a": 1}})), ok(1, json!({"a": 1})));
+        assert_eq!(parse_message(json!({"id": "1", "result": null})), ok(1, Value::Null));
+        assert_eq!(parse_message(json!({"id": 1})), ok(1, Value::Null));
+        assert_eq!(parse_message(json!({"id": 1, "error": null, "result": 2})), ok(1, json!(2)));
         let error = |message: &str, data| RpcError { code: -32000, message: message.into(), data, object: None };
         assert_eq!(
-            message(json!({"id": 1, "error": {"code": -32000, "message": "no", "data": {"x": 1}}})),
+            parse_message(json!({"id": 1, "error": {"code": -32000, "message": "no", "data": {"x": 1}}})),
             Message::Response { id: Some(1), outcome: Err(error("no", Some(json!({"x": 1})))) }
         );
         assert_eq!(
-            message(json!({"id": 1, "error": {"code": -32000, "message": "no"}, "result": {"id": "x"}})),
+            parse_message(json!({"id": 1, "error": {"code": -32000, "message": "no"}, "result": {"id": "x"}})),
             Message::Response { id: Some(1), outcome: Err(RpcError { object: Some("x".into()), ..error("no", None) }) }
         );
         assert_eq!(
-            message(json!({"id": null, "error": {"code": -32000, "message": "no"}})),
+            parse_message(json!({"id": null, "error": {"code": -32000, "message": "no"}})),
             Message::Response { id: None, outcome: Err(error("no", None)) }
         );
         assert_eq!(
-            message(json!({"id": 1, "error": "no"})),
+            parse_message(json!({"id": 1, "error": "no"})),
             Message::Response {
                 id: Some(1),
                 outcome: Err(RpcError { code: INTERNAL_ERROR, message: "no".into(), data: None, object: None })
@@ -189,21 +191,21 @@ mod tests {
     #[test]
     fn parses_calls_and_other_values() {
         assert_eq!(
-            message(json!({"method": "invokeProgress", "params": {"message": "m"}})),
+            parse_message(json!({"method": "invokeProgress", "params": {"message": "m"}})),
             Message::Call { id: None, method: "invokeProgress".into(), params: json!({"message": "m"}) }
         );
         assert_eq!(
-            message(json!({"method": "x", "id": "a"})),
+            parse_message(json!({"method": "x", "id": "a"})),
             Message::Call { id: Some(json!("a")), method: "x".into(), params: json!({}) }
         );
-        assert_eq!(message(json!({"level": "info"})), Message::Other(json!({"level": "info"})));
-        assert_eq!(messages(json!([1])), [Message::Other(json!([1]))]);
-        assert_eq!(messages(json!([{"id": 1}, {"id": 2}])), [ok(1, Value::Null), ok(2, Value::Null)]);
+        assert_eq!(parse_message(json!({"level": "info"})), Message::Other(json!({"level": "info"})));
+        assert_eq!(parse_messages(json!([1])), [Message::Other(json!([1]))]);
+        assert_eq!(parse_messages(json!([{"id": 1}, {"id": 2}])), [ok(1, Value::Null), ok(2, Value::Null)]);
     }
 
     #[test]
     fn requests_are_one_line() {
-        let line = String::from_utf8(request(3, "create", &json!({"props": {"a": "b\nc"}}))).unwrap();
+        let line = String::from_utf8(encode_request(3, "create", &json!({"props": {"a": "b\nc"}}))).unwrap();
         assert_eq!(
             line,
             "{\"jsonrpc\":\"2.0\",\"id\":3,\"method\":\"create\",\"params\":{\"props\":{\"a\":\"b\\nc\"}}}\n"

@@ -30,14 +30,14 @@ impl Denied {
         let mut rest = text;
         while let Some(index) = rest.find("Requires ") {
             rest = &rest[index + "Requires ".len()..];
-            if let Some(denied) = Self::read(rest) {
+            if let Some(denied) = Self::parse(rest) {
                 return Some(denied);
             }
         }
         None
     }
 
-    fn read(text: &str) -> Option<Self> {
+    fn parse(text: &str) -> Option<Self> {
         let (permission, after) = text.split_once(" access")?;
         if permission.is_empty() || !permission.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-') {
             return None;

@@ -2,7 +2,7 @@
 //!
 //! Each distinct [`ScriptSpec`] has its own processes. By default, a process serves one call at a time, as scripts for
 //! other hosts expect. The pool starts another only when queueing costs more than startup: 200 fast calls share a
-//! process, and ten slow calls run in parallel (see `pool::pace`). A script that returns `"concurrent": true` from
+//! process, and ten slow calls run in parallel (see `pool::scaling`). A script that returns `"concurrent": true` from
 //! `health` receives all calls in one process, and one that returns `"exclusive": true` receives one call at a time.
 //!
 //! A process stops after [`Limits::idle`], when its script changes, after a cancelled or timed-out call, or with the
@@ -13,8 +13,8 @@
 
 mod budget;
 mod entry;
-mod pace;
 mod remote;
+mod scaling;
 mod stamp;
 #[cfg(test)]
 mod tests;
@@ -44,7 +44,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 #[doc(hidden)]
-pub use entry::Pinned;
+pub use entry::PinGuard;
 
 /// A script and its settings. Calls with equal specs share processes.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -119,7 +119,7 @@ pub struct Pool {
     shared: entry::PoolShared,
     /// Read on every call. Keys come from the user's configuration, so hash flooding is not a concern.
     entries: Mutex<FxHashMap<ScriptSpec, Arc<Entry>>>,
-    healthy: remote::Healthy,
+    healthy: remote::HealthyUrls,
 }
 
 impl Pool {
@@ -176,7 +176,7 @@ impl Pool {
         // A process is usually free, so polling for it first avoids registering for cancellation.
         let lease = tokio::select! {
             biased;
-            lease = self.in_turn(&entry, options.log.as_ref()), if !self.is_off(options) => lease,
+            lease = self.acquire_with_lock(&entry, options.log.as_ref()), if !self.is_aborted(options) => lease,
             () = options.cancel.cancelled() => Err(ScriptErrorKind::Cancelled { grace: Duration::ZERO }),
             () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
         };
@@ -206,25 +206,25 @@ impl Pool {
     ///
     /// Returns `None` if the script's path is unusable; calling it reports that error.
     #[doc(hidden)]
-    pub fn pin(&self, spec: &ScriptSpec) -> Option<Pinned> {
+    pub fn pin(&self, spec: &ScriptSpec) -> Option<PinGuard> {
         self.entry(spec).ok().map(|entry| entry.pin())
     }
 
     /// Whether the call is cancelled or the pool is closed.
-    fn is_off(&self, options: &CallOptions) -> bool {
+    fn is_aborted(&self, options: &CallOptions) -> bool {
         options.cancel.is_cancelled() || self.shared.closed.is_cancelled()
     }
 
     /// Leases a process. For an exclusive script, also waits until no other call runs.
-    async fn in_turn(
+    async fn acquire_with_lock(
         &self,
         entry: &Arc<Entry>,
         caller: Option<&Arc<dyn LogSink>>,
     ) -> Result<(entry::Lease, Option<Lock>), ScriptErrorKind> {
         loop {
             // Waiting with a lease would make the pool start more processes.
-            let turn = entry.turn().await?;
-            let lease = self.admitted(entry, caller).await?;
+            let turn = entry.lock_if_exclusive().await?;
+            let lease = self.acquire_live(entry, caller).await?;
             entry.set_exclusive(lease.process().exclusive);
             if turn.is_some() || !lease.process().exclusive {
                 return Ok((lease, turn));
@@ -233,13 +233,13 @@ impl Pool {
     }
 
     /// Leases a live process, replacing any that exited. A new process always accepts its first call.
-    async fn admitted(
+    async fn acquire_live(
         &self,
         entry: &Arc<Entry>,
         caller: Option<&Arc<dyn LogSink>>,
     ) -> Result<entry::Lease, ScriptErrorKind> {
         loop {
-            let lease = entry.acquire(caller).await?.serving(caller);
+            let lease = entry.acquire(caller).await?.with_caller_log(caller);
             if lease.process().admit(self.shared.options.limits.start).await {
                 return Ok(lease);
             }

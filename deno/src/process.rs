@@ -2,8 +2,8 @@
 
 mod activity;
 mod decode;
+mod http_server;
 mod locking;
-mod served;
 mod shared;
 
 use super::configure::Configuration;
@@ -21,7 +21,7 @@ use denobridge_core::mask::Secrets;
 use denobridge_process::children::Watcher;
 use denobridge_process::rpc::{self, Launched};
 use serde_json::{Value, json};
-use shared::{InFlight, Pending, Shared};
+use shared::{InFlight, PendingCall, Shared};
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -57,7 +57,7 @@ pub struct CallOptions {
 
 impl CallOptions {
     /// Completes once the call is cancelled and its grace period has elapsed.
-    pub(crate) async fn given_up(&self, log: &ScriptLog, method: &str) {
+    pub(crate) async fn wait_for_cancellation(&self, log: &ScriptLog, method: &str) {
         self.cancel.cancelled().await;
         if !self.grace.is_zero() {
             let grace = self.grace;
@@ -68,7 +68,7 @@ impl CallOptions {
 }
 
 /// The command and settings for a new process.
-pub(crate) struct Launch {
+pub(crate) struct LaunchSpec {
     pub(crate) program: PathBuf,
     pub(crate) arguments: Vec<OsString>,
     pub(crate) working_directory: PathBuf,
@@ -97,7 +97,7 @@ pub(crate) struct Capabilities {
 }
 
 impl Capabilities {
-    fn read(answer: &Value) -> Self {
+    fn from_response(answer: &Value) -> Self {
         let says = |member| answer.get(member) == Some(&Value::Bool(true));
         let exclusive = says("exclusive");
         Self {
@@ -141,11 +141,11 @@ fn health_params() -> Value {
 }
 
 /// How long to wait for the stderr line that explains an "Internal error". The two pipes are not synchronized.
-const UNCAUGHT_WAIT: Duration = Duration::from_millis(500);
+const UNCAUGHT_ERROR_TIMEOUT: Duration = Duration::from_millis(500);
 
 impl Process {
     fn new(
-        launch: &Launch,
+        launch: &LaunchSpec,
         shared: Arc<Shared>,
         channel: Channel,
         announced: Capabilities,
@@ -158,7 +158,7 @@ impl Process {
 
     /// Starts Deno and waits for the `health` response.
     pub(crate) async fn start(
-        launch: Launch,
+        launch: LaunchSpec,
         limits: &Limits,
         log: ScriptLog,
         watcher: Arc<Watcher>,
@@ -167,7 +167,7 @@ impl Process {
         let shared = spawn(&launch, limits, log, watcher, true).await?;
         // From here on, cancelling startup drops and kills the process.
         let mut process = Self::new(&launch, shared, Channel::Stdio, Capabilities::default(), Duration::ZERO);
-        match process.ready(&launch.configuration, limits.start).await {
+        match process.wait_until_ready(&launch.configuration, limits.start).await {
             Ok(announced) => {
                 process.concurrent = announced.concurrent;
                 process.exclusive = announced.exclusive;
@@ -175,21 +175,25 @@ impl Process {
                 process.shared.supports_cancel.store(announced.cancel, Ordering::SeqCst);
                 process.start_time = began.elapsed();
                 let ready = format!("ready after {:?}", process.start_time);
-                process.shared.log.lifecycle(LogLevel::Debug, &ready);
+                process.shared.log.log_lifecycle(LogLevel::Debug, &ready);
                 process.shared.log.detach_caller();
                 Ok(process)
             }
             Err(kind) => {
                 process.shared.kill();
-                process.shared.ended().await;
+                process.shared.wait_for_exit().await;
                 Err(kind)
             }
         }
     }
 
     /// Waits until the script accepts calls, and returns its capabilities.
-    async fn ready(&self, configuration: &Configuration, limit: Duration) -> Result<Capabilities, ScriptErrorKind> {
-        let announced = self.health(limit).await?;
+    async fn wait_until_ready(
+        &self,
+        configuration: &Configuration,
+        limit: Duration,
+    ) -> Result<Capabilities, ScriptErrorKind> {
+        let announced = self.check_health(limit).await?;
         self.configure(announced, configuration, limit).await?;
         Ok(announced)
     }
@@ -208,7 +212,7 @@ impl Process {
         Ok(())
     }
 
-    async fn health(&self, limit: Duration) -> Result<Capabilities, ScriptErrorKind> {
+    async fn check_health(&self, limit: Duration) -> Result<Capabilities, ScriptErrorKind> {
         let answer = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await.map_err(
             |kind| match kind {
                 ScriptErrorKind::Ended { exit, output, .. } => ScriptErrorKind::EndedAtStart { exit, output },
@@ -217,7 +221,7 @@ impl Process {
             },
         )?;
         if answer.get("ok") == Some(&Value::Bool(true)) {
-            return Ok(Capabilities::read(&answer));
+            return Ok(Capabilities::from_response(&answer));
         }
         Err(ScriptErrorKind::NotHealthy { answer: self.shared.excerpt(&answer.to_string()) })
     }
@@ -250,7 +254,7 @@ impl Process {
         let (locks, requests) = mpsc::unbounded_channel();
         let outcome = match &self.channel {
             Channel::Stdio => {
-                let pending = Pending { progress: options.progress.clone(), reported_id, locks: Some(locks) };
+                let pending = PendingCall { progress: options.progress.clone(), reported_id, locks: Some(locks) };
                 let mut call = self.shared.send(method, params, pending)?;
                 self.wait(Some(call.id), call.response(), requests, method, options, default_limit).await
             }
@@ -265,10 +269,10 @@ impl Process {
                 Ok(value)
             }
             Err(ScriptErrorKind::Refused { error, uncaught }) => {
-                let error = Box::new(self.shared.log.masked_error(*error, &short_secrets));
-                Err(self.explain(ScriptErrorKind::Refused { error, uncaught }, mark).await)
+                let error = Box::new(self.shared.log.redact_error(*error, &short_secrets));
+                Err(self.refine_error(ScriptErrorKind::Refused { error, uncaught }, mark).await)
             }
-            Err(kind) => Err(self.explain(kind, mark).await),
+            Err(kind) => Err(self.refine_error(kind, mark).await),
         }
     }
 
@@ -286,7 +290,7 @@ impl Process {
         let given_up = async {
             options.cancel.cancelled().await;
             call.notify_cancelled();
-            options.given_up(&self.shared.log, method).await;
+            options.wait_for_cancellation(&self.shared.log, method).await;
         };
         let limit = options.time_limit.or(default_limit);
         let timeout = locking::serve_until_timeout(&self.shared, requests, &options.cancel, limit);
@@ -296,7 +300,7 @@ impl Process {
             () = given_up => return Err(ScriptErrorKind::Cancelled { grace: options.grace }),
             limit = timeout => {
                 let of_call = Some(limit) != default_limit;
-                return Err(self.shared.timed_out(limit, of_call, options.cancel.is_cancelled()));
+                return Err(self.shared.timeout_error(limit, of_call, options.cancel.is_cancelled()));
             }
         };
         call.done = true;
@@ -304,7 +308,7 @@ impl Process {
     }
 
     /// Refines an error by detecting permission errors and the uncaught exception behind an "Internal error".
-    async fn explain(&self, kind: ScriptErrorKind, mark: u64) -> ScriptErrorKind {
+    async fn refine_error(&self, kind: ScriptErrorKind, mark: u64) -> ScriptErrorKind {
         match kind {
             ScriptErrorKind::Refused { error, .. } => {
                 let said = match &error.data {
@@ -313,8 +317,8 @@ impl Process {
                 };
                 let mut uncaught = None;
                 if error.code == INTERNAL_ERROR && error.message == "Internal error" {
-                    let line = self.shared.stderr.find_since(mark, uncaught_error);
-                    uncaught = tokio::time::timeout(UNCAUGHT_WAIT, line).await.ok();
+                    let line = self.shared.stderr.find_since(mark, parse_uncaught_error);
+                    uncaught = tokio::time::timeout(UNCAUGHT_ERROR_TIMEOUT, line).await.ok();
                 }
                 let text = uncaught.as_deref().unwrap_or(&said);
                 match Denied::find(text) {
@@ -360,8 +364,8 @@ impl Process {
     }
 
     /// Routes output to `caller`. Returns a handle for [`release`](Self::release).
-    pub(crate) fn serve_for(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
-        self.shared.log.serve(caller)
+    pub(crate) fn attach_caller(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
+        self.shared.log.attach_caller(caller)
     }
 
     /// Marks a call as finished.
@@ -382,14 +386,14 @@ impl Process {
         if matches!(self.channel, Channel::Http { .. }) {
             // The HTTP contract has no shutdown request.
             self.shared.kill();
-            self.shared.ended().await;
-            self.shared.log.lifecycle(LogLevel::Debug, "exited");
+            self.shared.wait_for_exit().await;
+            self.shared.log.log_lifecycle(LogLevel::Debug, "exited");
             return;
         }
         // Unlike adding to an `Instant`, this cannot overflow.
         let deadline = tokio::time::sleep(grace).deadline();
         self.shared.stopping.store(true, Ordering::SeqCst);
-        let mut call = self.shared.send("shutdown", &json!({}), Pending::default());
+        let mut call = self.shared.send("shutdown", &json!({}), PendingCall::default());
         match &mut call {
             // Any response, even an error, shows that the script received the request.
             Ok(call) => drop(tokio::time::timeout(grace / 2, call.response()).await),
@@ -397,9 +401,9 @@ impl Process {
         }
         let warning = format!("did not exit within {grace:?} of \"shutdown\" (`{}`); killing it", setting::STOP);
         self.shared.session.shut_down(deadline, None, |_| self.shared.log.warn(&warning)).await;
-        match self.shared.ended().await {
-            Exit { code: Some(0), .. } => self.shared.log.lifecycle(LogLevel::Debug, "exited"),
-            exit => self.shared.log.lifecycle(LogLevel::Debug, &format!("terminated with {exit}")),
+        match self.shared.wait_for_exit().await {
+            Exit { code: Some(0), .. } => self.shared.log.log_lifecycle(LogLevel::Debug, "exited"),
+            exit => self.shared.log.log_lifecycle(LogLevel::Debug, &format!("terminated with {exit}")),
         }
     }
 }
@@ -412,7 +416,7 @@ impl Drop for Process {
 
 /// Starts Deno. Stdout carries JSON-RPC if `messages` is set, and log lines otherwise.
 async fn spawn(
-    launch: &Launch,
+    launch: &LaunchSpec,
     limits: &Limits,
     log: ScriptLog,
     watcher: Arc<Watcher>,
@@ -421,7 +425,7 @@ async fn spawn(
     log.add_secrets(&launch.configuration.secrets);
     let command_line = launch.arguments.join(&OsString::from(" "));
     let starting = format!("starting {} {}", launch.program.display(), command_line.display());
-    log.lifecycle(LogLevel::Debug, &starting);
+    log.log_lifecycle(LogLevel::Debug, &starting);
     let mut command = Command::new(&launch.program);
     command
         .args(&launch.arguments)
@@ -435,23 +439,23 @@ async fn spawn(
     let spawned = denobridge_process::children::spawn_without_terminal(command, watcher)
         .await
         .map_err(|error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() })?;
-    launch.activity.spawned(spawned.child.id().unwrap_or_default());
+    launch.activity.set_pid(spawned.child.id().unwrap_or_default());
     if let Some(error) = &spawned.unwatched {
         log.warn(&format!("failed to start the process watcher; subprocesses may outlive the provider: {error}"));
     }
     let shared = Arc::new(Shared::new(log));
     let process = Launched { child: spawned.child, group: Box::new(spawned.group) };
     if messages {
-        let stdout = decode::messages(Arc::clone(&shared), limits.message_bytes);
-        rpc::attach(Arc::clone(&shared), process, stdout, decode::log_lines());
+        let stdout = decode::message_decoder(Arc::clone(&shared), limits.message_bytes);
+        rpc::attach(Arc::clone(&shared), process, stdout, decode::log_decoder());
     } else {
-        rpc::attach(Arc::clone(&shared), process, decode::log_lines(), decode::log_lines());
+        rpc::attach(Arc::clone(&shared), process, decode::log_decoder(), decode::log_decoder());
     }
     Ok(shared)
 }
 
 /// Sleeps for `limit` and returns it. Never completes for `None`.
-pub(crate) async fn expiry(limit: Option<Duration>) -> Duration {
+pub(crate) async fn wait_for_timeout(limit: Option<Duration>) -> Duration {
     match limit {
         Some(limit) => {
             tokio::time::sleep(limit).await;
@@ -462,6 +466,6 @@ pub(crate) async fn expiry(limit: Option<Duration>) -> Duration {
 }
 
 /// Parses the line that the script library logs for an exception that it omits from the response.
-fn uncaught_error(line: &str) -> Option<String> {
+fn parse_uncaught_error(line: &str) -> Option<String> {
     line.strip_prefix("uncaught error").map(|rest| rest.trim_start_matches([':', ' ']).to_owned())
 }

@@ -2,7 +2,7 @@
 
 use super::find::{DenoSource, FindError};
 use super::install::{Cache, InUse, Installer, Source, cache_folder};
-use super::version::{MINIMUM, VersionWish, version_of};
+use super::version::{MINIMUM, VersionRequest, query_version};
 use semver::Version;
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
@@ -16,8 +16,8 @@ pub struct Deno(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
-    wanted: Wanted,
-    found: OnceCell<Result<Found, FindError>>,
+    wanted: DenoRequest,
+    found: OnceCell<Result<ResolvedDeno, FindError>>,
 }
 
 /// The search locations and version requirements for Deno.
@@ -26,7 +26,7 @@ pub struct Search {
     /// The local search locations.
     pub source: DenoSource,
     /// The requested Deno version.
-    pub version: VersionWish,
+    pub version: VersionRequest,
     /// The download source, or `None` if downloads are disabled.
     pub download: Option<Source>,
     /// The download cache directory, if there is one.
@@ -40,7 +40,7 @@ impl Search {
     pub fn from_environment() -> Self {
         Self {
             source: DenoSource::from_environment(None),
-            version: VersionWish::Any,
+            version: VersionRequest::Any,
             download: Some(Source::new(None)),
             cache: cache_folder(),
             download_limit: super::Limits::default().download,
@@ -49,15 +49,15 @@ impl Search {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-enum Wanted {
+enum DenoRequest {
     /// Uses this executable without validating it.
-    At(PathBuf),
+    Path(PathBuf),
     Search(Search),
-    Nothing(String),
+    Unavailable(String),
 }
 
 #[derive(Debug, Clone)]
-struct Found {
+struct ResolvedDeno {
     program: PathBuf,
     /// Keeps a downloaded version from being removed.
     _in_use: Option<InUse>,
@@ -66,7 +66,7 @@ struct Found {
 impl From<PathBuf> for Deno {
     /// Uses this executable without validating it.
     fn from(program: PathBuf) -> Self {
-        Self::wanting(Wanted::At(program))
+        Self::from_request(DenoRequest::Path(program))
     }
 }
 
@@ -78,14 +78,14 @@ impl From<&Path> for Deno {
 
 impl From<Search> for Deno {
     fn from(search: Search) -> Self {
-        Self::wanting(Wanted::Search(search))
+        Self::from_request(DenoRequest::Search(search))
     }
 }
 
 impl From<FindError> for Deno {
     /// Makes every script fail with `error`.
     fn from(error: FindError) -> Self {
-        let deno = Self::wanting(Wanted::Nothing(error.to_string()));
+        let deno = Self::from_request(DenoRequest::Unavailable(error.to_string()));
         // Setting a new cell cannot fail.
         let _ = deno.0.found.set(Err(error));
         deno
@@ -93,7 +93,7 @@ impl From<FindError> for Deno {
 }
 
 impl Deno {
-    fn wanting(wanted: Wanted) -> Self {
+    fn from_request(wanted: DenoRequest) -> Self {
         Self(Arc::new(Inner { wanted, found: OnceCell::new() }))
     }
 
@@ -110,11 +110,11 @@ impl Deno {
     /// The executable that [`locate`](Self::locate) would try first. Its version is not checked.
     pub fn candidate(&self) -> Option<PathBuf> {
         match &self.0.wanted {
-            Wanted::At(program) => Some(program.clone()),
-            Wanted::Search(search) => {
-                search.source.find().ok().or_else(|| search.installed().map(|installed| installed.program))
+            DenoRequest::Path(program) => Some(program.clone()),
+            DenoRequest::Search(search) => {
+                search.source.find().ok().or_else(|| search.find_installed().map(|installed| installed.program))
             }
-            Wanted::Nothing(_) => None,
+            DenoRequest::Unavailable(_) => None,
         }
     }
 }
@@ -135,23 +135,23 @@ impl Hash for Deno {
 }
 
 impl Inner {
-    async fn find(&self) -> Result<Found, FindError> {
+    async fn find(&self) -> Result<ResolvedDeno, FindError> {
         match &self.wanted {
-            Wanted::At(program) => Ok(Found { program: program.clone(), _in_use: None }),
-            Wanted::Search(search) => search.find().await,
-            Wanted::Nothing(_) => Err(FindError::Missing),
+            DenoRequest::Path(program) => Ok(ResolvedDeno { program: program.clone(), _in_use: None }),
+            DenoRequest::Search(search) => search.find().await,
+            DenoRequest::Unavailable(_) => Err(FindError::Missing),
         }
     }
 }
 
 impl Search {
-    async fn find(&self) -> Result<Found, FindError> {
-        if self.source.given().is_some() {
-            return self.given().await;
+    async fn find(&self) -> Result<ResolvedDeno, FindError> {
+        if self.source.explicit_path().is_some() {
+            return self.find_explicit().await;
         }
         let mut rejected = None;
         let on_path = match self.source.find() {
-            Ok(program) => match self.fits(&program).await {
+            Ok(program) => match self.check_version(&program).await {
                 Ok(version) => Some((program, version)),
                 Err(reason) => {
                     rejected = Some(reason);
@@ -160,28 +160,28 @@ impl Search {
             },
             Err(_) => None,
         };
-        let asks_latest = matches!(self.version, VersionWish::Latest) && self.download.is_some();
+        let asks_latest = matches!(self.version, VersionRequest::Latest) && self.download.is_some();
         match (on_path, asks_latest) {
-            (Some((program, _)), false) => Ok(Found { program, _in_use: None }),
-            (None, false) => match self.installed() {
+            (Some((program, _)), false) => Ok(ResolvedDeno { program, _in_use: None }),
+            (None, false) => match self.find_installed() {
                 Some(installed) => Ok(installed.into()),
                 None => self.download(rejected).await,
             },
             (on_path, true) => match (self.download(rejected).await, on_path) {
                 // Fall back to a local version.
-                (Err(_), Some((program, _))) => Ok(Found { program, _in_use: None }),
-                (Err(error), None) => self.installed().map(Found::from).ok_or(error),
+                (Err(_), Some((program, _))) => Ok(ResolvedDeno { program, _in_use: None }),
+                (Err(error), None) => self.find_installed().map(ResolvedDeno::from).ok_or(error),
                 (downloaded, _) => downloaded,
             },
         }
     }
 
     /// Validates an explicitly specified Deno. There is no fallback.
-    async fn given(&self) -> Result<Found, FindError> {
+    async fn find_explicit(&self) -> Result<ResolvedDeno, FindError> {
         let program = self.source.find()?;
-        let version = version_of(&program).await.map_err(|error| match error {
+        let version = query_version(&program).await.map_err(|error| match error {
             FindError::NotDeno { path, reason, .. } => {
-                FindError::NotDeno { origin: self.source.given().map(|(_, origin)| origin), path, reason }
+                FindError::NotDeno { origin: self.source.explicit_path().map(|(_, origin)| origin), path, reason }
             }
             other => other,
         })?;
@@ -189,12 +189,12 @@ impl Search {
         if self.source.configured.is_none() && !self.version.accepts(&version) && version >= MINIMUM {
             return Err(FindError::OtherVersion { wish: self.version.to_string(), path: program, version });
         }
-        require_minimum(program, version).map(|(program, _)| Found { program, _in_use: None })
+        require_minimum(program, version).map(|(program, _)| ResolvedDeno { program, _in_use: None })
     }
 
     /// Returns the program's version if it matches, or else the reason for rejecting it.
-    async fn fits(&self, program: &Path) -> Result<Version, String> {
-        let version = version_of(program).await.map_err(|error| error.to_string())?;
+    async fn check_version(&self, program: &Path) -> Result<Version, String> {
+        let version = query_version(program).await.map_err(|error| error.to_string())?;
         match self.version.accepts(&version) && version >= MINIMUM {
             true => Ok(version),
             false => Err(format!("{} is {version}", program.display())),
@@ -202,7 +202,7 @@ impl Search {
     }
 
     /// The newest matching version in the cache.
-    fn installed(&self) -> Option<InUse> {
+    fn find_installed(&self) -> Option<InUse> {
         let cache = Cache::new(self.cache.as_deref()?);
         let versions = cache.versions().into_iter();
         versions
@@ -210,7 +210,7 @@ impl Search {
             .find_map(|version| cache.take(&version))
     }
 
-    async fn download(&self, rejected: Option<String>) -> Result<Found, FindError> {
+    async fn download(&self, rejected: Option<String>) -> Result<ResolvedDeno, FindError> {
         let wish = self.version.to_string();
         let found = rejected.map(|found| format!(" ({found})")).unwrap_or_default();
         let Some(source) = &self.download else { return Err(FindError::NotAllowed { wish, found }) };
@@ -224,14 +224,14 @@ impl Search {
                 Err(error) => Err(error),
             },
         };
-        installed.map(Found::from).map_err(|error| {
+        installed.map(ResolvedDeno::from).map_err(|error| {
             let (reason, advice) = (error.to_string(), error.advice());
             FindError::NotInstalled { wish, found, reason, advice }
         })
     }
 }
 
-impl From<InUse> for Found {
+impl From<InUse> for ResolvedDeno {
     fn from(installed: InUse) -> Self {
         Self { program: installed.program.clone(), _in_use: Some(installed) }
     }

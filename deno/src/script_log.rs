@@ -17,11 +17,11 @@ pub(crate) struct ScriptLog {
     /// The log of the call that the process was started for; the provider's if it is not known.
     starter: Arc<dyn LogSink>,
     callers: Arc<Mutex<Callers>>,
-    secrets: Arc<Mutex<Known>>,
+    secrets: Arc<Mutex<KnownSecrets>>,
 }
 
 #[derive(Default)]
-struct Known {
+struct KnownSecrets {
     /// Stored until the process exits, because a script can print them at any time.
     lasting: Secrets,
     /// The short secrets of running calls. Those of a finished call stay until the next one starts, for late output.
@@ -49,7 +49,7 @@ impl ScriptLog {
     }
 
     /// Routes output to `caller`. Returns a handle for [`release`](Self::release).
-    pub(crate) fn serve(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
+    pub(crate) fn attach_caller(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
         let caller = Arc::clone(caller.unwrap_or(&self.provider));
         let mut callers = self.callers.lock();
         callers.last_number += 1;
@@ -80,7 +80,7 @@ impl ScriptLog {
     #[must_use]
     pub(crate) fn begin_call(&self, secrets: &Secrets) -> Arc<Secrets> {
         let own = Arc::new(secrets.short());
-        let Known { lasting, calls, short } = &mut *self.secrets.lock();
+        let KnownSecrets { lasting, calls, short } = &mut *self.secrets.lock();
         lasting.extend(&secrets.long());
         calls.retain(|call| Arc::strong_count(call) > 1);
         calls.push(Arc::clone(&own));
@@ -90,13 +90,13 @@ impl ScriptLog {
     }
 
     /// Redacts output that could come from any running call.
-    pub(crate) fn masked(&self, text: &str) -> String {
+    pub(crate) fn redact(&self, text: &str) -> String {
         let known = self.secrets.lock();
         known.lasting.mask_with(&known.short, text).into_owned()
     }
 
     /// Redacts the error of the call whose short secrets are `own`.
-    pub(crate) fn masked_error(&self, mut error: RpcError, own: &Secrets) -> RpcError {
+    pub(crate) fn redact_error(&self, mut error: RpcError, own: &Secrets) -> RpcError {
         let known = self.secrets.lock();
         error.message = known.lasting.mask_with(own, &error.message).into_owned();
         error.data = error.data.map(|data| own.mask_json(known.lasting.mask_json(data)));
@@ -113,12 +113,12 @@ impl ScriptLog {
                 _ => None,
             }
         };
-        sink.as_ref().unwrap_or(&self.provider).log(level, &self.script, &self.masked(message));
+        sink.as_ref().unwrap_or(&self.provider).log(level, &self.script, &self.redact(message));
     }
 
     /// Logs a lifecycle event.
-    pub(crate) fn lifecycle(&self, level: LogLevel, message: &str) {
-        self.starter.log(level, &self.script, &self.masked(message));
+    pub(crate) fn log_lifecycle(&self, level: LogLevel, message: &str) {
+        self.starter.log(level, &self.script, &self.redact(message));
     }
 
     pub(crate) fn warn(&self, message: &str) {
@@ -130,7 +130,7 @@ impl ScriptLog {
 mod tests {
     use super::*;
     use crate::log::NoLog;
-    use crate::tests::Recorded;
+    use crate::tests::RecordingLog;
 
     #[test]
     fn redacted_error_data_stays_valid_json() {
@@ -141,7 +141,7 @@ mod tests {
         let data = serde_json::json!({"body": {"t": "PASS\"word"}, "sent": r#"{"t":"PASS\"word"}"#});
         let message = r#"HTTP 400 for body {"t":"PASS\"word"}"#.to_owned();
         let error =
-            log.masked_error(RpcError { code: 1, message, data: Some(data), object: None }, &Secrets::default());
+            log.redact_error(RpcError { code: 1, message, data: Some(data), object: None }, &Secrets::default());
         assert_eq!(error.message, r#"HTTP 400 for body {"t":"(sensitive)"}"#);
         let data = serde_json::json!({"body": {"t": "(sensitive)"}, "sent": r#"{"t":"(sensitive)"}"#});
         assert_eq!(error.data, Some(data));
@@ -149,28 +149,28 @@ mod tests {
 
     #[test]
     fn routes_lines_to_sole_caller() {
-        let sinks: [Arc<Recorded>; 3] = std::array::from_fn(|_| Arc::default());
+        let sinks: [Arc<RecordingLog>; 3] = std::array::from_fn(|_| Arc::default());
         let [provider, first, second] = &sinks;
-        let sink = |recorded: &Arc<Recorded>| -> Arc<dyn LogSink> { Arc::clone(recorded) as _ };
+        let sink = |recorded: &Arc<RecordingLog>| -> Arc<dyn LogSink> { Arc::clone(recorded) as _ };
         let log = ScriptLog::new("s.ts", sink(provider), Some(sink(first)));
         let line = |text: &str| log.write(LogLevel::Info, text);
         line("starts");
         log.detach_caller();
         line("between");
-        let one = log.serve(Some(&sink(first)));
+        let one = log.attach_caller(Some(&sink(first)));
         line("of the first");
-        let two = log.serve(Some(&sink(second)));
+        let two = log.attach_caller(Some(&sink(second)));
         line("of one of two");
         log.release(one, false);
         line("of the second");
         log.release(two, true);
         line("of the second, late");
-        let unknown = log.serve(None);
+        let unknown = log.attach_caller(None);
         line("of nobody");
         log.release(unknown, false);
         line("idle");
-        log.lifecycle(LogLevel::Info, "ended");
-        let lines = |recorded: &Arc<Recorded>| recorded.at(LogLevel::Info).join(", ").replace("s.ts: ", "");
+        log.log_lifecycle(LogLevel::Info, "ended");
+        let lines = |recorded: &Arc<RecordingLog>| recorded.lines_at(LogLevel::Info).join(", ").replace("s.ts: ", "");
         assert_eq!(lines(provider), "between, of one of two, of nobody, idle");
         assert_eq!(lines(first), "starts, of the first, ended");
         assert_eq!(lines(second), "of the second, of the second, late");

@@ -4,16 +4,16 @@ use denobridge_process::rpc::Framing;
 pub use denobridge_process::rpc::Tail;
 
 /// Longer lines reach the log in pieces of this size.
-const PIECE: usize = 16 << 10;
+const CHUNK_SIZE: usize = 16 << 10;
 /// Longer lines are split before they are redacted, to bound memory.
-pub(super) const LONGEST_LINE: usize = 1 << 20;
+pub(super) const MAX_LINE_LENGTH: usize = 1 << 20;
 
 /// Splits output into non-empty lines without ANSI escape sequences.
 pub struct Lines(Framing);
 
 impl Default for Lines {
     fn default() -> Self {
-        Self(Framing::new(LONGEST_LINE))
+        Self(Framing::new(MAX_LINE_LENGTH))
     }
 }
 
@@ -21,7 +21,7 @@ impl Lines {
     /// Returns the lines that `bytes` completes. An empty slice means EOF.
     pub fn push(&mut self, bytes: &[u8]) -> Vec<String> {
         let mut lines = Vec::new();
-        self.0.feed(bytes, |piece| lines.push(without_colours(&String::from_utf8_lossy(piece.bytes()))));
+        self.0.feed(bytes, |piece| lines.push(strip_ansi(&String::from_utf8_lossy(piece.bytes()))));
         lines.retain(|line| !line.is_empty());
         lines
     }
@@ -33,10 +33,10 @@ impl Lines {
 }
 
 /// Splits a redacted line for the log.
-pub(crate) fn pieces(mut line: &str) -> Vec<&str> {
+pub(crate) fn split_chunks(mut line: &str) -> Vec<&str> {
     let mut pieces = Vec::new();
-    while line.len() > PIECE
-        && let Some((piece, rest)) = (1..=PIECE).rev().find_map(|end| line.split_at_checked(end))
+    while line.len() > CHUNK_SIZE
+        && let Some((piece, rest)) = (1..=CHUNK_SIZE).rev().find_map(|end| line.split_at_checked(end))
     {
         pieces.push(piece);
         line = rest;
@@ -46,7 +46,7 @@ pub(crate) fn pieces(mut line: &str) -> Vec<&str> {
 }
 
 /// Deno colours its errors even when they go into a pipe.
-fn without_colours(line: &str) -> String {
+fn strip_ansi(line: &str) -> String {
     let mut plain = String::with_capacity(line.len());
     let mut parts = line.split("\u{1b}[");
     plain.push_str(parts.next().unwrap_or_default());
@@ -68,14 +68,17 @@ mod tests {
         assert_eq!(lines.push(b"a\r\n\nb"), ["a"]);
         assert_eq!(lines.push(b"c\nd"), ["bc"]);
         assert_eq!(lines.finish(), Some("d".into()));
-        let long = lines.push(&vec![b'x'; LONGEST_LINE + 2]);
-        assert_eq!(pieces(&long[0]).into_iter().map(str::len).collect::<Vec<_>>(), [PIECE; LONGEST_LINE / PIECE]);
+        let long = lines.push(&vec![b'x'; MAX_LINE_LENGTH + 2]);
+        assert_eq!(
+            split_chunks(&long[0]).into_iter().map(str::len).collect::<Vec<_>>(),
+            [CHUNK_SIZE; MAX_LINE_LENGTH / CHUNK_SIZE]
+        );
         assert_eq!(lines.push(b"\n"), ["xx"]);
     }
 
     #[test]
     fn strips_ansi_colours() {
-        assert_eq!(without_colours("\u{1b}[0m\u{1b}[1m\u{1b}[38;5;245merror\u{1b}[0m: x"), "error: x");
-        assert_eq!(without_colours("cut \u{1b}[38"), "cut");
+        assert_eq!(strip_ansi("\u{1b}[0m\u{1b}[1m\u{1b}[38;5;245merror\u{1b}[0m: x"), "error: x");
+        assert_eq!(strip_ansi("cut \u{1b}[38"), "cut");
     }
 }

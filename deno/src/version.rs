@@ -8,6 +8,10 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
+// Released names.
+#[doc(hidden)]
+pub use self::VersionRequest as VersionWish;
+
 /// The oldest Deno that scripts run on.
 pub const MINIMUM: Version = Version::new(2, 0, 0);
 /// The reason for [`MINIMUM`], as a clause for error messages.
@@ -18,7 +22,7 @@ const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The requested Deno version.
 #[derive(Debug, Clone, Default)]
-pub enum VersionWish {
+pub enum VersionRequest {
     /// [`MINIMUM`] or newer.
     #[default]
     Any,
@@ -28,7 +32,7 @@ pub enum VersionWish {
     Matching(VersionReq, String),
 }
 
-impl VersionWish {
+impl VersionRequest {
     /// Parses `deno_version`: a version (`v2.1.4` or `2.1.4`), a Cargo-style range (`^2.1`, `>=2.1, <2.4`), `latest`, or
     /// an empty value.
     ///
@@ -76,7 +80,7 @@ impl VersionWish {
     }
 }
 
-impl fmt::Display for VersionWish {
+impl fmt::Display for VersionRequest {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Any => write!(formatter, "{MINIMUM} or newer"),
@@ -87,15 +91,15 @@ impl fmt::Display for VersionWish {
 }
 
 // Compares the original text, which determines the constraint.
-impl PartialEq for VersionWish {
+impl PartialEq for VersionRequest {
     fn eq(&self, other: &Self) -> bool {
         self.to_string() == other.to_string()
     }
 }
 
-impl Eq for VersionWish {}
+impl Eq for VersionRequest {}
 
-impl Hash for VersionWish {
+impl Hash for VersionRequest {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.to_string().hash(state);
     }
@@ -103,7 +107,7 @@ impl Hash for VersionWish {
 
 /// Runs `--version` to verify that `program` is Deno, and returns its version.
 #[doc(hidden)]
-pub async fn version_of(program: &Path) -> Result<Version, FindError> {
+pub async fn query_version(program: &Path) -> Result<Version, FindError> {
     let no_deno = |reason: String| FindError::NotDeno { origin: None, path: program.to_owned(), reason };
     let mut command = tokio::process::Command::new(program);
     command.arg("--version").stdin(Stdio::null()).kill_on_drop(true);
@@ -111,7 +115,7 @@ pub async fn version_of(program: &Path) -> Result<Version, FindError> {
     let output = output.map_err(|_| no_deno(format!("`--version` timed out after {VERSION_TIMEOUT:?}")))?;
     let output = output.map_err(|error| no_deno(error.to_string()))?;
     let text = String::from_utf8_lossy(&output.stdout);
-    read_version(&text).ok_or_else(|| {
+    parse_version_output(&text).ok_or_else(|| {
         let line = text.lines().next().unwrap_or_default().chars().take(80).collect::<String>();
         no_deno(if line.is_empty() {
             format!("`--version` printed nothing and terminated with {}", super::error::Exit::from(output.status))
@@ -122,7 +126,7 @@ pub async fn version_of(program: &Path) -> Result<Version, FindError> {
 }
 
 /// `deno --version` starts with a line such as `deno 2.1.4 (stable, release, x86_64-unknown-linux-gnu)`.
-fn read_version(text: &str) -> Option<Version> {
+fn parse_version_output(text: &str) -> Option<Version> {
     let mut words = text.lines().next()?.split_whitespace();
     if words.next() != Some("deno") {
         return None;
@@ -141,18 +145,18 @@ mod tests {
 
     #[test]
     fn parses_and_matches_version_requests() {
-        let accepts = |wish: &str, text: &str| VersionWish::parse(Some(wish)).unwrap().accepts(&version(text));
+        let accepts = |wish: &str, text: &str| VersionRequest::parse(Some(wish)).unwrap().accepts(&version(text));
         assert!(accepts("v2.1.4", "2.1.4") && accepts("2.1.4", "2.1.4") && !accepts("v2.1.4", "2.1.5"));
         assert!(accepts("^2.1", "2.9.8") && !accepts("^2.1", "2.0.9") && !accepts("^2.1", "3.0.0"));
         assert!(accepts(">=2.1, <2.4", "2.3.9") && !accepts(">=2.1, <2.4", "2.4.0"));
         assert!(accepts("v1.46.3", "1.46.3"), "the minimum is said with its reason, not as another version");
         assert!(accepts("latest", "2.0.0") && accepts("", "2.0.0") && !accepts("", "1.46.3"));
-        assert!(matches!(VersionWish::parse(Some("newest")), Err(FindError::InvalidVersion { .. })));
+        assert!(matches!(VersionRequest::parse(Some("newest")), Err(FindError::InvalidVersion { .. })));
     }
 
     #[test]
     fn distinguishes_exact_version_from_range() {
-        let exact = |wish: &str| VersionWish::parse(Some(wish)).unwrap().exact();
+        let exact = |wish: &str| VersionRequest::parse(Some(wish)).unwrap().exact();
         assert_eq!(exact("v2.1.4"), Some(version("2.1.4")));
         assert_eq!(exact("=2.1.4"), Some(version("2.1.4")));
         assert_eq!(exact("v2.5.0-rc.1"), Some(version("2.5.0-rc.1")));
@@ -162,9 +166,9 @@ mod tests {
     #[test]
     fn parses_deno_version_output() {
         let text = "deno 2.1.4 (stable, release, x86_64-unknown-linux-gnu)\nv8 13.0\n";
-        assert_eq!(read_version(text), Some(version("2.1.4")));
-        assert_eq!(read_version("deno 2.1.4+abc1234\n"), Some(version("2.1.4+abc1234")));
-        assert_eq!(read_version("node v22\n"), None);
-        assert_eq!(read_version(""), None);
+        assert_eq!(parse_version_output(text), Some(version("2.1.4")));
+        assert_eq!(parse_version_output("deno 2.1.4+abc1234\n"), Some(version("2.1.4+abc1234")));
+        assert_eq!(parse_version_output("node v22\n"), None);
+        assert_eq!(parse_version_output(""), None);
     }
 }

@@ -9,7 +9,7 @@ use reqwest::{Method, Proxy, RequestBuilder, Url};
 use rustls::ClientConfig;
 
 use crate::proxy::Proxies;
-use crate::trust::{Trust, rejection};
+use crate::trust::{TrustVerifier, rejection_reason};
 use crate::{Failure, causes};
 
 /// The default `User-Agent` header.
@@ -18,7 +18,7 @@ pub const USER_AGENT: &str = concat!("denobridge/", env!("CARGO_PKG_VERSION"));
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Looks up an environment variable. An empty variable counts as unset.
-pub(crate) type Variables<'v> = &'v dyn Fn(&str) -> Option<String>;
+pub(crate) type EnvLookup<'v> = &'v dyn Fn(&str) -> Option<String>;
 
 /// An HTTP client that does not follow redirects and never uses a proxy for loopback addresses. Clones share
 /// connections.
@@ -28,7 +28,7 @@ pub(crate) type Variables<'v> = &'v dyn Fn(&str) -> Option<String>;
 pub struct Client {
     inner: reqwest::Client,
     proxies: Arc<Proxies>,
-    trust: Arc<Trust>,
+    trust: Arc<TrustVerifier>,
 }
 
 impl Client {
@@ -53,7 +53,7 @@ impl Client {
     ) -> Result<Self, String> {
         let variables = |name: &str| variable(name).filter(|value| !value.is_empty());
         let proxies = Arc::new(Proxies::new(&variables));
-        let trust = Arc::new(Trust::new(&variables, directory));
+        let trust = Arc::new(TrustVerifier::new(&variables, directory));
         let mut tls = ClientConfig::builder_with_provider(denobridge_tls::provider())
             .with_safe_default_protocol_versions()
             .map_err(|error| causes(&error))?
@@ -87,7 +87,7 @@ impl Client {
     /// Converts the error of a request that this client sent.
     #[must_use]
     pub fn explain(&self, error: reqwest::Error) -> Failure {
-        let rejection = rejection(&error).map(|reason| format!("invalid peer certificate: {reason}"));
+        let rejection = rejection_reason(&error).map(|reason| format!("invalid peer certificate: {reason}"));
         let reason = rejection.unwrap_or_else(|| causes(&error.without_url()));
         if !reason.contains("invalid peer certificate") {
             return Failure::Connection(reason);

@@ -94,7 +94,7 @@ impl Downloader {
     /// # Errors
     /// Returns the error of the last attempt. [`Failure::Write`] refers to `path`.
     pub async fn save(&self, url: &Url, access: &Access, limits: Limits, path: &Path) -> Result<(), FetchError> {
-        let transfer = Transfer::of(url);
+        let transfer = Transfer::from_url(url);
         let download = Box::pin(self.fetch(url, access, limits, Some(&transfer), || File::create(path)));
         transfer.report(download).await.map(drop)
     }

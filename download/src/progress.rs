@@ -13,7 +13,7 @@ use denobridge_core::call::ProgressSink;
 use parking_lot::Mutex;
 use reqwest::Url;
 
-const FIRST_REPORT: Duration = Duration::from_secs(1);
+const FIRST_REPORT_DELAY: Duration = Duration::from_secs(1);
 /// The time between reports that replace each other on a terminal.
 const TERMINAL_INTERVAL: Duration = Duration::from_millis(200);
 /// The time between reports that may each become a line of a log.
@@ -40,7 +40,7 @@ pub fn always_use_stderr() {
 
 /// Runs `work`, and reports `status` for as long as it takes.
 pub async fn waiting<T>(status: &str, work: impl Future<Output = T>) -> T {
-    Reporter::new().during(|| status.to_owned(), work).await
+    Reporter::new().report_while(|| status.to_owned(), work).await
 }
 
 enum Destination {
@@ -64,9 +64,9 @@ impl Reporter {
         Self { destination, has_reported: false }
     }
 
-    async fn during<T>(&mut self, status: impl Fn() -> String, work: impl Future<Output = T>) -> T {
+    async fn report_while<T>(&mut self, status: impl Fn() -> String, work: impl Future<Output = T>) -> T {
         let interval = if matches!(self.destination, Destination::Terminal) { TERMINAL_INTERVAL } else { LOG_INTERVAL };
-        let (mut work, mut delay) = (pin!(work), FIRST_REPORT);
+        let (mut work, mut delay) = (pin!(work), FIRST_REPORT_DELAY);
         loop {
             match tokio::time::timeout(delay, &mut work).await {
                 Ok(output) => return output,
@@ -114,7 +114,7 @@ struct State {
 }
 
 impl Transfer {
-    pub(crate) fn of(url: &Url) -> Self {
+    pub(crate) fn from_url(url: &Url) -> Self {
         let name = url.path().rsplit('/').find(|name| !name.is_empty()).or(url.host_str());
         Self { name: name.unwrap_or_default().to_owned(), state: Mutex::default() }
     }
@@ -132,9 +132,9 @@ impl Transfer {
     /// Runs `download`, which updates this transfer, and reports its progress.
     pub(crate) async fn report<T, E>(&self, download: impl Future<Output = Result<T, E>>) -> Result<T, E> {
         let mut reporter = Reporter::new();
-        let output = reporter.during(|| self.status(), download).await?;
+        let output = reporter.report_while(|| self.status(), download).await?;
         if reporter.has_reported {
-            let size = mebibytes(self.state.lock().received);
+            let size = format_mebibytes(self.state.lock().received);
             reporter.report(&format!("Downloaded {size} MiB: {}", self.name));
         }
         Ok(output)
@@ -143,13 +143,13 @@ impl Transfer {
     /// The name comes last, because a terminal may truncate the line.
     fn status(&self) -> String {
         let State { received, expected, retries } = *self.state.lock();
-        let total = expected.map(|total| format!(" of {}", mebibytes(total))).unwrap_or_default();
+        let total = expected.map(|total| format!(" of {}", format_mebibytes(total))).unwrap_or_default();
         let retry = if retries > 0 { format!(" (retry {retries})") } else { String::new() };
-        format!("Downloading {}{total} MiB{retry}: {}", mebibytes(received), self.name)
+        format!("Downloading {}{total} MiB{retry}: {}", format_mebibytes(received), self.name)
     }
 }
 
-fn mebibytes(bytes: u64) -> String {
+fn format_mebibytes(bytes: u64) -> String {
     format!("{:.1}", bytes as f64 / MEBIBYTE)
 }
 
@@ -159,7 +159,8 @@ mod tests {
 
     #[test]
     fn status_shows_progress_without_credentials() {
-        let transfer = Transfer::of(&Url::parse("https://user:secret@host/files/a.zip?signature=secret").unwrap());
+        let transfer =
+            Transfer::from_url(&Url::parse("https://user:secret@host/files/a.zip?signature=secret").unwrap());
         transfer.advance(3 << 19, Some(40 << 20));
         assert_eq!(transfer.status(), "Downloading 1.5 of 40.0 MiB: a.zip");
         transfer.restart();

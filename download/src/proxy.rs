@@ -12,7 +12,7 @@ use reqwest::Url;
 
 use self::exceptions::Exceptions;
 use crate::Failure;
-use crate::client::Variables;
+use crate::client::EnvLookup;
 
 /// The proxy settings of an environment.
 pub(crate) struct Proxies {
@@ -30,7 +30,7 @@ struct Setting {
 }
 
 impl Proxies {
-    pub(crate) fn new(variables: Variables<'_>) -> Self {
+    pub(crate) fn new(variables: EnvLookup<'_>) -> Self {
         let lookup = |name: &str| {
             let names = [name.to_owned(), name.to_lowercase()];
             names.into_iter().find_map(|name| variables(&name).map(|value| (name, value)))

@@ -15,7 +15,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
 use rustls_platform_verifier::Verifier;
 
-use crate::client::Variables;
+use crate::client::EnvLookup;
 
 const FILE_VARIABLE: &str = "SSL_CERT_FILE";
 const DIRECTORY_VARIABLE: &str = "SSL_CERT_DIR";
@@ -39,7 +39,7 @@ const SYSTEM_DIRECTORIES: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 type Certificates = Vec<CertificateDer<'static>>;
 
 /// Verifies server certificates against the trust store of an environment.
-pub(crate) struct Trust {
+pub(crate) struct TrustVerifier {
     file: Option<PathBuf>,
     directories: Option<Vec<PathBuf>>,
     store: OnceLock<Store>,
@@ -51,8 +51,8 @@ struct Store {
     problems: Vec<String>,
 }
 
-impl Trust {
-    pub(crate) fn new(variables: Variables<'_>, base: &Path) -> Self {
+impl TrustVerifier {
+    pub(crate) fn new(variables: EnvLookup<'_>, base: &Path) -> Self {
         let split = |list: String| {
             let paths = std::env::split_paths(&list).filter(|path| !path.as_os_str().is_empty());
             paths.map(|path| base.join(path)).collect()
@@ -103,11 +103,11 @@ impl Trust {
 
 /// Reads the certificates in a PEM file, and skips keys, comments and malformed blocks.
 fn read_file(path: impl AsRef<Path>) -> io::Result<Certificates> {
-    const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+    const PEM_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
     let bytes = fs::read(path)?;
     // Comments may have any encoding.
     let text = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
-    let blocks = text.split(BEGIN).skip(1).map(|block| format!("{BEGIN}{block}"));
+    let blocks = text.split(PEM_BEGIN).skip(1).map(|block| format!("{PEM_BEGIN}{block}"));
     Ok(blocks.flat_map(|block| CertificateDer::from_pem_slice(block.as_bytes())).collect())
 }
 
@@ -117,14 +117,14 @@ fn read_directory(path: impl AsRef<Path>) -> io::Result<Certificates> {
 }
 
 /// Returns the reason why the server's certificate was rejected, if that caused `error`.
-pub(crate) fn rejection(error: &(dyn std::error::Error + 'static)) -> Option<String> {
+pub(crate) fn rejection_reason(error: &(dyn std::error::Error + 'static)) -> Option<String> {
     if let Some(error) = error.downcast_ref() {
         return denobridge_tls::describe(error);
     }
     // The `source` of an IO error skips the error that it wraps.
     match error.downcast_ref().and_then(io::Error::get_ref) {
-        Some(inner) => rejection(inner),
-        None => rejection(error.source()?),
+        Some(inner) => rejection_reason(inner),
+        None => rejection_reason(error.source()?),
     }
 }
 
@@ -141,7 +141,7 @@ pub fn certificate_hint(reason: &str) -> Option<&'static str> {
     }
 }
 
-impl fmt::Debug for Trust {
+impl fmt::Debug for TrustVerifier {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Trust")
             .field("file", &self.file)
@@ -150,7 +150,7 @@ impl fmt::Debug for Trust {
     }
 }
 
-impl ServerCertVerifier for Trust {
+impl ServerCertVerifier for TrustVerifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,

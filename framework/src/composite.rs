@@ -61,7 +61,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use crate::guard::message_of;
+use crate::guard::panic_message;
 use crate::hub::{Component, Registration};
 
 /// A custom component that expands to standard Terraform components.
@@ -75,32 +75,34 @@ pub trait Composite: Send + Sync {
 }
 
 /// A composite that failed to expand.
-pub(crate) struct Broken {
+pub(crate) struct ExpansionFailure {
     pub component: String,
     pub reason: String,
 }
 
 /// Replaces each composite with its parts.
-pub(crate) fn taken_apart(components: &[(Arc<str>, Registration)]) -> (Vec<(Arc<str>, Registration)>, Vec<Broken>) {
+pub(crate) fn expand_composites(
+    components: &[(Arc<str>, Registration)],
+) -> (Vec<(Arc<str>, Registration)>, Vec<ExpansionFailure>) {
     let (mut whole, mut broken) = (Vec::new(), Vec::new());
     for (name, registration) in components {
         let Component::Composite(composite) = &registration.component else {
             whole.push((Arc::clone(name), registration.clone()));
             continue;
         };
-        match parts(&**composite, name) {
+        match expand_composite(&**composite, name) {
             Ok(parts) => whole.extend(parts.into_iter().map(|(name, component)| {
                 (name, Registration { component, capability: registration.capability.clone() })
             })),
-            Err(reason) => broken.push(Broken { component: format!("{} {name}", composite.kind()), reason }),
+            Err(reason) => broken.push(ExpansionFailure { component: format!("{} {name}", composite.kind()), reason }),
         }
     }
     (whole, broken)
 }
 
-fn parts(composite: &dyn Composite, name: &str) -> Result<Vec<(Arc<str>, Component)>, String> {
+fn expand_composite(composite: &dyn Composite, name: &str) -> Result<Vec<(Arc<str>, Component)>, String> {
     let parts = catch_unwind(AssertUnwindSafe(|| composite.parts(name)))
-        .map_err(|panic| format!("the component panicked in `Composite::parts`: {}", message_of(&*panic)))?;
+        .map_err(|panic| format!("the component panicked in `Composite::parts`: {}", panic_message(&*panic)))?;
     match parts.iter().find(|(_, part)| matches!(part, Component::Composite(_))) {
         Some((part, inner)) => Err(format!(
             "composite components cannot be nested, but `Composite::parts` returned the composite {} {part:?}",

@@ -38,7 +38,7 @@ use std::panic::catch_unwind;
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
 
-use crate::guard::message_of;
+use crate::guard::panic_message;
 use crate::hub::{Component, ComponentKind, Hub, Registered, Registration};
 
 #[cfg(feature = "discovery")]
@@ -90,7 +90,7 @@ impl Marker {
             return Err("the component name is empty".to_owned());
         }
         let component = catch_unwind(self.make)
-            .unwrap_or_else(|panic| Err(format!("the constructor panicked: {}", message_of(&*panic))))?;
+            .unwrap_or_else(|panic| Err(format!("the constructor panicked: {}", panic_message(&*panic))))?;
         let registration = Registration { component, capability: self.capability.map(Into::into) };
         hub.add(self.name.into(), registration).map_err(|error| error.to_string())
     }
@@ -152,17 +152,21 @@ impl Hub {
     /// Registers the marked components under a module path, or all of them if `module` is empty. Each marker is
     /// processed once. An invalid component does not affect the others.
     pub fn discover(&self, module: &str) -> Discovery {
-        self.discover_among(markers(), module)
+        self.discover_markers(markers(), module)
     }
 
-    pub(crate) fn discover_among<'m>(&self, markers: impl IntoIterator<Item = &'m Marker>, module: &str) -> Discovery {
+    pub(crate) fn discover_markers<'m>(
+        &self,
+        markers: impl IntoIterator<Item = &'m Marker>,
+        module: &str,
+    ) -> Discovery {
         let mut wanted: Vec<&Marker> = markers.into_iter().filter(|marker| marker.is_within(module)).collect();
         // Link order is arbitrary. Sort so that logs and duplicate resolution are deterministic.
         wanted.sort_by_key(|marker| marker.key());
         let mut discovery = Discovery::default();
         for marker in wanted {
             let component = format!("{} {}", marker.kind.name(), marker.name);
-            if !self.first_time(marker.key()) {
+            if !self.insert_marker(marker.key()) {
                 discovery.known += 1;
                 continue;
             }

@@ -15,14 +15,14 @@ use crate::provider::BuildError;
 pub fn explained(built: Result<impl Provider + 'static, BuildError>) -> Arc<dyn Provider> {
     match built {
         Ok(provider) => Arc::new(provider),
-        Err(error) => Arc::new(Unbuilt(error)),
+        Err(error) => Arc::new(BuildErrorProvider(error)),
     }
 }
 
-struct Unbuilt(BuildError);
+struct BuildErrorProvider(BuildError);
 
 #[async_trait]
-impl Provider for Unbuilt {
+impl Provider for BuildErrorProvider {
     async fn get_provider_schema(
         &self,
         _: &Call,

@@ -26,21 +26,24 @@ impl HandlerLabel<'_> {
     }
 
     /// The default summary for a failure.
-    pub fn failed(&self) -> String {
+    pub fn failure_summary(&self) -> String {
         format!("Failed to {} {}", self.verb, self.component)
     }
 
     /// Reports a provider bug in this handler.
     pub fn error(&self, what: impl std::fmt::Display) -> Diagnostic {
         Diagnostic::error(
-            self.failed(),
+            self.failure_summary(),
             format!("{what}\n\nThis is a bug in the provider. Report it to the provider developers."),
         )
     }
 }
 
 /// Runs a handler and converts a panic to a diagnostic.
-pub(crate) async fn guarded<T>(operation: HandlerLabel<'_>, handler: impl Future<Output = T>) -> Result<T, Diagnostic> {
+pub(crate) async fn run_guarded<T>(
+    operation: HandlerLabel<'_>,
+    handler: impl Future<Output = T>,
+) -> Result<T, Diagnostic> {
     let mut handler = pin!(handler);
     poll_fn(|context| match panics::catch(|| handler.as_mut().poll(context)) {
         Ok(poll) => poll.map(Ok),
@@ -49,7 +52,7 @@ pub(crate) async fn guarded<T>(operation: HandlerLabel<'_>, handler: impl Future
     .await
 }
 
-pub(crate) fn message_of(panic: &(dyn Any + Send)) -> &str {
+pub(crate) fn panic_message(panic: &(dyn Any + Send)) -> &str {
     panic
         .downcast_ref::<&'static str>()
         .copied()

@@ -180,7 +180,7 @@ pub struct Hub {
     state: Mutex<State>,
 }
 
-static PROCESS: LazyLock<Arc<Hub>> = LazyLock::new(Arc::default);
+static PROCESS_HUB: LazyLock<Arc<Hub>> = LazyLock::new(Arc::default);
 
 impl Hub {
     /// Creates a hub in which the last registration of a name takes precedence.
@@ -198,7 +198,7 @@ impl Hub {
     /// Returns the process-wide hub.
     #[must_use]
     pub fn process() -> &'static Arc<Hub> {
-        &PROCESS
+        &PROCESS_HUB
     }
 
     /// Registers a component.
@@ -223,7 +223,7 @@ impl Hub {
     }
 
     /// Records a marker and returns whether it is new.
-    pub(crate) fn first_time(&self, marker: MarkerKey) -> bool {
+    pub(crate) fn insert_marker(&self, marker: MarkerKey) -> bool {
         self.state.lock().discovered.insert(marker)
     }
 

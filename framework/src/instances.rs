@@ -96,11 +96,11 @@ impl Instance {
 
 /// Serializes operations on each object.
 #[derive(Default)]
-pub(crate) struct Turns(Mutex<HashMap<Instance, Weak<Turn<()>>>>);
+pub(crate) struct InstanceLocks(Mutex<HashMap<Instance, Weak<Turn<()>>>>);
 
-impl Turns {
+impl InstanceLocks {
     /// Acquires the object's lock. Different objects never block each other.
-    pub async fn take(&self, instance: Option<&Instance>) -> Option<OwnedMutexGuard<()>> {
+    pub async fn acquire(&self, instance: Option<&Instance>) -> Option<OwnedMutexGuard<()>> {
         let turn = {
             let mut turns = self.0.lock();
             let instance = instance?;
@@ -135,7 +135,7 @@ impl Lifecycle {
         self.0.lock().by_instance.get(instance).map(|(_, record)| record.clone())
     }
 
-    pub(crate) fn change(
+    pub(crate) fn transition(
         &self,
         call: &Call,
         type_name: &str,
@@ -167,7 +167,7 @@ impl Lifecycle {
     }
 
     /// Records how an operation ended.
-    pub(crate) fn end(
+    pub(crate) fn finish(
         &self,
         call: &Call,
         type_name: &str,
@@ -178,7 +178,7 @@ impl Lifecycle {
     ) {
         let error = diagnostics.errors().next().map(|error| error.summary.clone());
         let phase = if error.is_some() { Phase::Failed } else { done };
-        self.change(call, type_name, instance, operation, phase, error);
+        self.transition(call, type_name, instance, operation, phase, error);
     }
 }
 
@@ -195,8 +195,8 @@ mod tests {
         let lifecycle = Lifecycle::default();
         let call = Call::new();
         for key in 0..=MAX_RECORDS {
-            lifecycle.change(&call, "t", Some(&instance(key)), "read", Phase::Created, None);
-            lifecycle.change(&call, "t", Some(&instance(1)), "read", Phase::Updating, None);
+            lifecycle.transition(&call, "t", Some(&instance(key)), "read", Phase::Created, None);
+            lifecycle.transition(&call, "t", Some(&instance(1)), "read", Phase::Updating, None);
         }
         assert_eq!(lifecycle.record(&instance(0)), None);
         assert_eq!(lifecycle.record(&instance(1)).unwrap().phase, Phase::Updating);
@@ -206,9 +206,9 @@ mod tests {
 
     #[tokio::test]
     async fn drops_released_locks() {
-        let turns = Turns::default();
+        let turns = InstanceLocks::default();
         for key in 0..1000 {
-            drop(turns.take(Some(&instance(key))).await);
+            drop(turns.acquire(Some(&instance(key))).await);
         }
         assert!(turns.0.lock().len() < 100);
     }

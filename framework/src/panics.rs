@@ -11,7 +11,7 @@ use std::io::Write as _;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Once;
 
-use crate::guard::message_of;
+use crate::guard::panic_message;
 
 thread_local! {
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
@@ -34,7 +34,7 @@ impl Panic {
 
 impl std::fmt::Display for Panic {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "The provider panicked: {}", message_of(&*self.payload))?;
+        write!(f, "The provider panicked: {}", panic_message(&*self.payload))?;
         self.location.iter().try_for_each(|location| write!(f, "\n\nLocation: {location}"))
     }
 }

@@ -8,9 +8,9 @@
 
 mod equality;
 mod fallbacks;
-mod generated;
-pub(crate) mod parts;
+mod generate_config;
 mod replacement;
+pub(crate) mod traversal;
 mod unknowns;
 
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use denobridge_core::schema::Block;
 
 pub(crate) use equality::with_requested_spelling;
 pub(crate) use fallbacks::with_defaults;
-pub use generated::config_of;
+pub use generate_config::config_of;
 
 use crate::model::FieldRules;
 use crate::private::{PrivateData, UNFINISHED_KEY};
@@ -134,7 +134,7 @@ impl PlanEdit {
         let changes_object = edit.has_changes() && !rules.changes_only_timeouts(&edit.prior, &edit.planned);
         if changes_object || edit.private.contains(UNFINISHED_KEY) {
             if kind == PlanKind::Update {
-                edit.requires_replace = replacement::paths(&rules.fields, &edit.prior, &edit.planned);
+                edit.requires_replace = replacement::find_paths(&rules.fields, &edit.prior, &edit.planned);
             }
             edit.expect_changes();
         }
@@ -211,7 +211,7 @@ impl PlanEdit {
         if self.planned.is_null() {
             return;
         }
-        self.planned = unknowns::computed_unknown(&self.rules.block, &self.planned, &self.config);
+        self.planned = unknowns::mark_computed_unknown(&self.rules.block, &self.planned, &self.config);
         self.planned = equality::with_prior_spelling_in_sets(&self.rules.fields, &self.planned, &self.prior);
         for modifier in &*Arc::clone(&self.rules.modifiers) {
             self.apply_modifier(modifier);
@@ -228,7 +228,7 @@ impl PlanEdit {
                     && unset
                     && !prior.is_null()
                 {
-                    self.planned = unknowns::with_part(&self.planned, path.steps(), prior.clone());
+                    self.planned = unknowns::replace_at(&self.planned, path.steps(), prior.clone());
                 }
             }
             PlanModifier::RequiresReplace(path) => {

@@ -53,7 +53,7 @@ impl PrivateData {
             return Ok(Self::default());
         }
         let texts: BTreeMap<String, String> =
-            serde_json::from_slice(bytes).map_err(|error| PrivateDataError::Unreadable(place_of(&error)))?;
+            serde_json::from_slice(bytes).map_err(|error| PrivateDataError::Unreadable(error_position(&error)))?;
         let entries = texts
             .into_iter()
             .map(|(key, text)| match STANDARD.decode(text) {
@@ -129,7 +129,7 @@ impl std::fmt::Debug for PrivateData {
 }
 
 /// Describes the position of a JSON error without quoting the input.
-fn place_of(error: &serde_json::Error) -> String {
+fn error_position(error: &serde_json::Error) -> String {
     format!("parse error at line {} column {}", error.line(), error.column())
 }
 

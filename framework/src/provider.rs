@@ -104,7 +104,7 @@ pub enum BuildError {
         reason: String,
     },
     /// A schema would be rejected by Terraform or would crash it.
-    #[error("provider {provider} has {} in its schemas:{}", count(.problems), listed(.problems))]
+    #[error("provider {provider} has {} in its schemas:{}", format_error_count(.problems), bullet_list(.problems))]
     Schema {
         /// The provider's name.
         provider: String,
@@ -113,11 +113,11 @@ pub enum BuildError {
     },
 }
 
-fn count(problems: &[SchemaProblem]) -> String {
+fn format_error_count(problems: &[SchemaProblem]) -> String {
     if problems.len() == 1 { "1 error".to_owned() } else { format!("{} errors", problems.len()) }
 }
 
-fn listed(problems: &[SchemaProblem]) -> String {
+fn bullet_list(problems: &[SchemaProblem]) -> String {
     problems.iter().map(|problem| format!("\n  - {problem}")).collect()
 }
 

@@ -9,22 +9,22 @@ use denobridge_core::{Diagnostic, Diagnostics};
 #[must_use]
 pub fn configuration(block: &Block, value: &Value) -> Diagnostics {
     let mut found = Diagnostics::new();
-    in_block(block, value, &mut Path::root(), &mut found);
+    validate_block(block, value, &mut Path::root(), &mut found);
     found
 }
 
-fn in_block(block: &Block, value: &Value, path: &mut Path, found: &mut Diagnostics) {
-    in_attributes(&block.attributes, value, path, found);
+fn validate_block(block: &Block, value: &Value, path: &mut Path, found: &mut Diagnostics) {
+    validate_attributes(&block.attributes, value, path, found);
     for nested in &block.blocks {
         path.push(PathStep::Attribute(nested.name.clone()));
         if let Some(value) = value.attribute(&nested.name) {
-            in_nested_block(nested, value, path, found);
+            validate_nested_block(nested, value, path, found);
         }
         path.pop();
     }
 }
 
-fn in_attributes(attributes: &[Attribute], value: &Value, path: &mut Path, found: &mut Diagnostics) {
+fn validate_attributes(attributes: &[Attribute], value: &Value, path: &mut Path, found: &mut Diagnostics) {
     if value.is_null() || !value.is_known() {
         return;
     }
@@ -32,14 +32,16 @@ fn in_attributes(attributes: &[Attribute], value: &Value, path: &mut Path, found
         path.push(PathStep::Attribute(attribute.name.clone()));
         let set = value.attribute(&attribute.name).filter(|value| !value.is_null());
         match (set, &attribute.ty) {
-            (None, _) if attribute.required => found.push(missing(path)),
+            (None, _) if attribute.required => found.push(missing_attribute_error(path)),
             (Some(_), _) if attribute.computed && !attribute.optional && !attribute.required => {
-                found.push(read_only(path));
+                found.push(read_only_error(path));
             }
-            (Some(value), _) if !allowed(attribute, value) => found.push(not_allowed(attribute, value, path)),
+            (Some(value), _) if !accepts_value(attribute, value) => {
+                found.push(invalid_value_error(attribute, value, path))
+            }
             (Some(value), AttributeType::Nested(nested)) => {
-                each_object(nested.nesting, value, path, &mut |object, path| {
-                    in_attributes(&nested.attributes, object, path, found);
+                for_each_object(nested.nesting, value, path, &mut |object, path| {
+                    validate_attributes(&nested.attributes, object, path, found);
                 });
             }
             _ => {}
@@ -48,25 +50,31 @@ fn in_attributes(attributes: &[Attribute], value: &Value, path: &mut Path, found
     }
 }
 
-fn in_nested_block(nested: &NestedBlock, value: &Value, path: &mut Path, found: &mut Diagnostics) {
+fn validate_nested_block(nested: &NestedBlock, value: &Value, path: &mut Path, found: &mut Diagnostics) {
     if nested.nesting == Nesting::Single && nested.min_items > 0 && value.is_null() {
-        found.push(wrong_count("Too few blocks", nested, "at least", nested.min_items, 0).at(path.clone()));
+        found.push(block_count_error("Too few blocks", nested, "at least", nested.min_items, 0).at(path.clone()));
     }
     if matches!(nested.nesting, Nesting::List | Nesting::Set)
         && let Some(items) = value.as_elements()
     {
         let count = items.len() as u64;
         if count < nested.min_items {
-            found.push(wrong_count("Too few blocks", nested, "at least", nested.min_items, count).at(path.clone()));
+            found.push(
+                block_count_error("Too few blocks", nested, "at least", nested.min_items, count).at(path.clone()),
+            );
         }
         if nested.max_items > 0 && count > nested.max_items {
-            found.push(wrong_count("Too many blocks", nested, "at most", nested.max_items, count).at(path.clone()));
+            found.push(
+                block_count_error("Too many blocks", nested, "at most", nested.max_items, count).at(path.clone()),
+            );
         }
     }
-    each_object(nested.nesting, value, path, &mut |object, path| in_block(&nested.block, object, path, found));
+    for_each_object(nested.nesting, value, path, &mut |object, path| {
+        validate_block(&nested.block, object, path, found)
+    });
 }
 
-fn each_object(nesting: Nesting, value: &Value, path: &mut Path, visit: &mut dyn FnMut(&Value, &mut Path)) {
+fn for_each_object(nesting: Nesting, value: &Value, path: &mut Path, visit: &mut dyn FnMut(&Value, &mut Path)) {
     let visit_at = |step: PathStep, item: &Value, path: &mut Path, visit: &mut dyn FnMut(&Value, &mut Path)| {
         path.push(step);
         visit(item, path);
@@ -91,7 +99,7 @@ fn each_object(nesting: Nesting, value: &Value, path: &mut Path, visit: &mut dyn
     }
 }
 
-fn allowed(attribute: &Attribute, value: &Value) -> bool {
+fn accepts_value(attribute: &Attribute, value: &Value) -> bool {
     attribute.annotations.as_ref().is_none_or(|annotations| is_allowed(&annotations.enum_values, value))
 }
 
@@ -111,26 +119,26 @@ fn restricts_elements(allowed: &[Value], value: &Value) -> bool {
 }
 
 /// Describes the allowed values, after an attribute's name.
-pub(crate) fn allowed_values(allowed: &[Value], value: &Value) -> String {
+pub(crate) fn describe_allowed(allowed: &[Value], value: &Value) -> String {
     let names: Vec<String> = allowed.iter().map(|value| format!("{value:?}")).collect();
     let verb = if restricts_elements(allowed, value) { "contain only" } else { "be one of" };
     format!("must {verb} {}", names.join(", "))
 }
 
-fn not_allowed(attribute: &Attribute, value: &Value, path: &Path) -> Diagnostic {
+fn invalid_value_error(attribute: &Attribute, value: &Value, path: &Path) -> Diagnostic {
     let allowed = attribute.annotations.as_ref().map_or(&[][..], |annotations| &annotations.enum_values);
-    Diagnostic::error("Value not allowed", format!("\"{path}\" {}.", allowed_values(allowed, value))).at(path.clone())
+    Diagnostic::error("Value not allowed", format!("\"{path}\" {}.", describe_allowed(allowed, value))).at(path.clone())
 }
 
 /// Warns about a deprecated component, and about the deprecated attributes and blocks that its configuration sets.
 pub(crate) fn deprecations(block: &Block, config: &Value) -> Diagnostics {
     let mut found = Diagnostics::new();
     found.extend(block.deprecation.iter().map(|message| Diagnostic::warning("Deprecated", message)));
-    deprecated_parts(&block.attributes, &block.blocks, config, &mut Path::root(), &mut found);
+    collect_deprecations(&block.attributes, &block.blocks, config, &mut Path::root(), &mut found);
     found
 }
 
-fn deprecated_parts(
+fn collect_deprecations(
     attributes: &[Attribute],
     blocks: &[NestedBlock],
     object: &Value,
@@ -157,20 +165,20 @@ fn deprecated_parts(
             found.push(Diagnostic::warning("Deprecated argument", detail.trim_end()).at(path.clone()));
         }
         if let Some((nesting, attributes, blocks)) = nested {
-            each_object(nesting, value, path, &mut |object, path| {
-                deprecated_parts(attributes, blocks, object, path, found)
+            for_each_object(nesting, value, path, &mut |object, path| {
+                collect_deprecations(attributes, blocks, object, path, found)
             });
         }
         path.pop();
     }
 }
 
-fn missing(path: &Path) -> Diagnostic {
+fn missing_attribute_error(path: &Path) -> Diagnostic {
     Diagnostic::error("Missing required argument", format!("The argument \"{path}\" is required, but was not set."))
         .at(path.clone())
 }
 
-fn read_only(path: &Path) -> Diagnostic {
+fn read_only_error(path: &Path) -> Diagnostic {
     Diagnostic::error(
         "Value for a read-only attribute",
         format!("\"{path}\" is computed by the provider and cannot be set. Remove it from the configuration."),
@@ -178,7 +186,7 @@ fn read_only(path: &Path) -> Diagnostic {
     .at(path.clone())
 }
 
-fn wrong_count(summary: &str, nested: &NestedBlock, bound: &str, limit: u64, count: u64) -> Diagnostic {
+fn block_count_error(summary: &str, nested: &NestedBlock, bound: &str, limit: u64, count: u64) -> Diagnostic {
     Diagnostic::error(summary, format!("Expected {bound} {limit} \"{}\" blocks, but found {count}.", nested.name))
 }
 

@@ -58,13 +58,15 @@ pub fn length<T: Length>(limits: impl RangeBounds<usize>) -> impl Fn(&T) -> Resu
             (_, Bound::Included(1)) | (Bound::Included(1), Bound::Unbounded)
         );
         let plural = if is_one { "" } else { "s" };
-        require(limits.contains(&value.length()), || format!("must have {} {}{plural}", describe(&limits), T::UNIT))
+        require(limits.contains(&value.length()), || {
+            format!("must have {} {}{plural}", describe_range(&limits), T::UNIT)
+        })
     }
 }
 
 /// Limits a number.
 pub fn range<T: PartialOrd + Display>(limits: impl RangeBounds<T>) -> impl Fn(&T) -> Result<(), String> {
-    move |value| require(limits.contains(value), || format!("must be {}", describe(&limits)))
+    move |value| require(limits.contains(value), || format!("must be {}", describe_range(&limits)))
 }
 
 /// Requires a match anywhere in a string. Use `^` and `$` to match the whole string.
@@ -124,7 +126,7 @@ fn require(is_valid: bool, reason: impl FnOnce() -> String) -> Result<(), String
     if is_valid { Ok(()) } else { Err(reason()) }
 }
 
-fn describe<T: Display>(limits: &impl RangeBounds<T>) -> String {
+fn describe_range<T: Display>(limits: &impl RangeBounds<T>) -> String {
     let phrase = |bound: Bound<&T>, included: &str, excluded: &str| match bound {
         Bound::Included(limit) => Some(format!("{included} {limit}")),
         Bound::Excluded(limit) => Some(format!("{excluded} {limit}")),

@@ -26,22 +26,22 @@ trait Switch: Send + Sync + 'static {
 }
 
 /// What makes a switch a composite: a data source to look at it, and an action that turns it.
-struct Wired<S>(Arc<S>);
+struct SwitchComposite<S>(Arc<S>);
 
-impl<S: Switch> Composite for Wired<S> {
+impl<S: Switch> Composite for SwitchComposite<S> {
     fn kind(&self) -> &'static str {
         "switch"
     }
 
     fn parts(&self, name: &str) -> Vec<(Arc<str>, Component)> {
-        let (look, turn) = (Look(Arc::clone(&self.0)), Turn(Arc::clone(&self.0)));
+        let (look, turn) = (SwitchDataSource(Arc::clone(&self.0)), SwitchAction(Arc::clone(&self.0)));
         vec![(name.into(), Component::data_source(look)), (format!("{name}_turn").into(), Component::action(turn))]
     }
 }
 
-struct Look<S>(Arc<S>);
+struct SwitchDataSource<S>(Arc<S>);
 
-impl<S: Switch> DataSource for Look<S> {
+impl<S: Switch> DataSource for SwitchDataSource<S> {
     type Model = Position;
 
     async fn read(&self, _: &Context, _: Asked<'_, Position>) -> Result<Position, Failure> {
@@ -50,32 +50,32 @@ impl<S: Switch> DataSource for Look<S> {
 }
 
 #[derive(Model)]
-struct Nothing {}
+struct EmptyConfig {}
 
-struct Turn<S>(Arc<S>);
+struct SwitchAction<S>(Arc<S>);
 
-impl<S: Switch> Action for Turn<S> {
-    type Config = Nothing;
+impl<S: Switch> Action for SwitchAction<S> {
+    type Config = EmptyConfig;
 
-    async fn invoke(&self, _: &Context, _: Invocation<'_, Nothing>) -> Result<(), Failure> {
+    async fn invoke(&self, _: &Context, _: Invocation<'_, EmptyConfig>) -> Result<(), Failure> {
         self.0.turn();
         Ok(())
     }
 }
 
 /// Registering a switch reads like registering what the framework knows.
-trait Switches {
+trait SwitchBuilderExt {
     fn add_switch<S: Switch>(self, name: &str, switch: S) -> Self;
 }
 
-impl Switches for ProviderBuilder {
+impl SwitchBuilderExt for ProviderBuilder {
     fn add_switch<S: Switch>(self, name: &str, switch: S) -> Self {
-        self.component(name, wired(switch))
+        self.component(name, switch_composite(switch))
     }
 }
 
-fn wired<S: Switch>(switch: S) -> Box<dyn Composite> {
-    Box::new(Wired(Arc::new(switch)))
+fn switch_composite<S: Switch>(switch: S) -> Box<dyn Composite> {
+    Box::new(SwitchComposite(Arc::new(switch)))
 }
 
 #[derive(Default)]
@@ -116,10 +116,10 @@ async fn composite_is_served_as_its_parts() {
 fn composite_registers_like_builtin_kinds() {
     const SWITCH: ComponentKind = ComponentKind::Composite("switch");
     let hub = Hub::strict();
-    let lamp: Arc<dyn Composite> = wired(Lamp::default()).into();
+    let lamp: Arc<dyn Composite> = switch_composite(Lamp::default()).into();
     assert_eq!(hub.register("demo_lamp", Arc::clone(&lamp)), Ok(Registered::Added));
     assert_eq!(hub.register("demo_lamp", lamp), Ok(Registered::Unchanged));
-    let other = hub.register("demo_lamp", wired(Lamp::default())).unwrap_err();
+    let other = hub.register("demo_lamp", switch_composite(Lamp::default())).unwrap_err();
     assert_eq!(other, HubError::Taken { kind: SWITCH, name: "demo_lamp".into() });
     assert_eq!(other.to_string(), "another switch is already registered as demo_lamp");
     assert!(hub.get(SWITCH, "demo_lamp").is_some());
@@ -130,9 +130,9 @@ fn composite_registers_like_builtin_kinds() {
 #[test]
 fn composite_parts_are_validated() {
     let twice = ProviderBuilder::new("demo").add_switch("demo_lamp", Lamp::default());
-    let twice = twice.add_data_source("demo_lamp", Look(Arc::new(Lamp::default()))).build().err().unwrap();
+    let twice = twice.add_data_source("demo_lamp", SwitchDataSource(Arc::new(Lamp::default()))).build().err().unwrap();
     assert_eq!(twice.to_string(), "provider demo: duplicate data source name demo_lamp");
-    let homeless = ProviderBuilder::new("demo").component_of("power", "demo_lamp", wired(Lamp::default()));
+    let homeless = ProviderBuilder::new("demo").component_of("power", "demo_lamp", switch_composite(Lamp::default()));
     let homeless = homeless.build().err().unwrap();
     assert!(matches!(homeless, BuildError::UnknownCapability { .. }), "{homeless}");
 }
@@ -140,9 +140,9 @@ fn composite_parts_are_validated() {
 type Parts = fn(&str) -> Vec<(Arc<str>, Component)>;
 
 /// A composite that cannot be taken apart.
-struct Broken(Parts);
+struct InvalidComposite(Parts);
 
-impl Composite for Broken {
+impl Composite for InvalidComposite {
     fn kind(&self) -> &'static str {
         "puzzle"
     }
@@ -155,7 +155,7 @@ impl Composite for Broken {
 #[tokio::test]
 async fn skips_invalid_composite_with_warning() {
     let panics: Parts = |_| panic!("a piece is missing");
-    let nests: Parts = |name| vec![(name.into(), wired(Lamp::default()).into())];
+    let nests: Parts = |name| vec![(name.into(), switch_composite(Lamp::default()).into())];
     for (parts, reason) in [
         (panics, "the component panicked in `Composite::parts`: a piece is missing"),
         (
@@ -163,13 +163,13 @@ async fn skips_invalid_composite_with_warning() {
             "composite components cannot be nested, but `Composite::parts` returned the composite switch \"demo_puzzle\"",
         ),
     ] {
-        let puzzle = || -> Box<dyn Composite> { Box::new(Broken(parts)) };
+        let puzzle = || -> Box<dyn Composite> { Box::new(InvalidComposite(parts)) };
         let refused = ProviderBuilder::new("demo").component("demo_puzzle", puzzle()).build().err().unwrap();
         assert_eq!(refused.to_string(), format!("provider demo: puzzle demo_puzzle: {reason}"));
 
         let hub = Hub::new();
         hub.register("demo_puzzle", puzzle()).unwrap();
-        hub.register("demo_lamp", wired(Lamp::default())).unwrap();
+        hub.register("demo_lamp", switch_composite(Lamp::default())).unwrap();
         let provider = ProviderBuilder::new("demo").hub(Arc::new(hub)).build().unwrap();
         let served = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest::default()).await.unwrap();
         assert_eq!(served.schema.data_sources.keys().map(|name| &**name).collect::<Vec<_>>(), ["demo_lamp"]);
@@ -180,13 +180,13 @@ async fn skips_invalid_composite_with_warning() {
 }
 
 /// Records every RPC and rejects the locked ones.
-struct Watch<P> {
+struct RecordingLayer<P> {
     inner: P,
     seen: Arc<Mutex<Vec<&'static str>>>,
     locked: &'static [&'static str],
 }
 
-impl<P: Provider> Around for Watch<P> {
+impl<P: Provider> Around for RecordingLayer<P> {
     fn inner(&self) -> &dyn Provider {
         &self.inner
     }
@@ -215,7 +215,7 @@ macro_rules! each_procedure {
 async fn layer_wraps_every_rpc() {
     let seen = Arc::new(Mutex::new(Vec::new()));
     let inner = ProviderBuilder::new("demo").add_switch("demo_lamp", Lamp::default()).build().unwrap();
-    let watched = Surrounded(Watch { inner, seen: Arc::clone(&seen), locked: &["ReadDataSource"] });
+    let watched = Surrounded(RecordingLayer { inner, seen: Arc::clone(&seen), locked: &["ReadDataSource"] });
     each_procedure!(watched;
         get_metadata, get_provider_schema, upgrade_resource_identity, validate_provider_config, configure_provider,
         stop_provider, validate_resource_config, upgrade_resource_state, read_resource, plan_resource_change,

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value as Json;
 
-use crate::run::{HostProcess, is_test};
+use crate::run_state::{HostProcess, is_test};
 use crate::saved_plan::{CommandLine, Flag, query_command};
 
 /// The directory in which `init` stores its results.
@@ -65,7 +65,7 @@ pub(crate) struct StateSource {
 
 impl StateSource {
     /// Returns `None` for `terraform test`, whose state is only in memory.
-    pub(crate) fn of(
+    pub(crate) fn from_command(
         host: &HostProcess,
         root: &Path,
         workspace: &str,
@@ -79,7 +79,8 @@ impl StateSource {
         // Only the local backend uses `-state`.
         let flag =
             line.as_ref().and_then(|line| line.value("state")).filter(|path| configured.is_some() && !path.is_empty());
-        let variables = line.iter().flat_map(|line| &line.flags).filter(|flag| flag.is_variable()).map(Flag::word);
+        let variables =
+            line.iter().flat_map(|line| &line.flags).filter(|flag| flag.is_variable()).map(Flag::to_argument);
         Some(Self {
             file: flag.map(PathBuf::from).or(configured).map(|file| root.join(file)),
             is_overridden: flag.is_some(),

@@ -9,7 +9,7 @@ use denobridge_core::{Call, CallError, Diagnostics, Provider};
 use futures::StreamExt as _;
 use tokio::sync::OnceCell;
 
-use crate::hooks::{Hooks, plan_of_deletion};
+use crate::hooks::{Hooks, default_destroy_plan};
 
 /// A provider layer that calls integrations around each request.
 pub struct Integrated {
@@ -27,10 +27,10 @@ impl Integrated {
     }
 
     /// Fetches the schema if needed. A host that has cached it does not request it.
-    async fn learn(&self, call: &Call) -> bool {
+    async fn ensure_schema(&self, call: &Call) -> bool {
         let learned = self.plans_deletions.get_or_try_init(|| async {
             let catalog = self.inner.schema_catalog(call).await?;
-            self.hooks.learn_schema(&catalog);
+            self.hooks.store_schema(&catalog);
             Ok::<_, CallError>(catalog.capabilities().plan_destroy)
         });
         // Without a schema, hard integrations fail closed.
@@ -39,7 +39,7 @@ impl Integrated {
 
     /// Stores a schema that the host requested, and returns the capabilities to declare to the host.
     fn observe_schema(&self, catalog: &SchemaCatalog) -> ServerCapabilities {
-        self.hooks.learn_schema(catalog);
+        self.hooks.store_schema(catalog);
         let mut capabilities = catalog.capabilities();
         let _ = self.plans_deletions.set(capabilities.plan_destroy);
         capabilities.plan_destroy |= self.hooks.wants_plans_of_deletions();
@@ -80,8 +80,8 @@ impl Layer for Integrated {
         call: &Call,
         request: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
-        let _under_way = self.hooks.engine().begin(call);
-        self.learn(call).await;
+        let _under_way = self.hooks.engine().track_call(call);
+        self.ensure_schema(call).await;
         let said = match self.hooks.before_configure(call, &request).await {
             Ok(said) => said,
             Err(diagnostics) => {
@@ -90,7 +90,7 @@ impl Layer for Integrated {
         };
         let mut answer = self.inner.configure_provider(call, request.clone()).await;
         let said = self.hooks.after_configure(call, &request, said, answer.as_ref()).await;
-        add(&mut answer, self.hooks.explain_configure_error(said), |answer| &mut answer.diagnostics);
+        append_diagnostics(&mut answer, self.hooks.explain_configure_error(said), |answer| &mut answer.diagnostics);
         answer
     }
 
@@ -108,15 +108,15 @@ impl Layer for Integrated {
         call: &Call,
         request: ReadResourceRequest,
     ) -> Result<ReadResourceResponse, CallError> {
-        let _under_way = self.hooks.engine().begin(call);
-        self.learn(call).await;
+        let _under_way = self.hooks.engine().track_call(call);
+        self.ensure_schema(call).await;
         let refreshing = match self.hooks.before_refresh(call, &request).await {
             Ok(refreshing) => refreshing,
             Err(diagnostics) => return Ok(ReadResourceResponse { diagnostics, ..Default::default() }),
         };
         let mut answer = self.inner.read_resource(call, request).await;
         let said = self.hooks.after_refresh(call, refreshing, answer.as_ref()).await;
-        add(&mut answer, said, |answer| &mut answer.diagnostics);
+        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
         answer
     }
 
@@ -135,19 +135,19 @@ impl Layer for Integrated {
         call: &Call,
         request: PlanResourceChangeRequest,
     ) -> Result<PlanResourceChangeResponse, CallError> {
-        let _under_way = self.hooks.engine().begin(call);
-        let plans_deletions = self.learn(call).await;
+        let _under_way = self.hooks.engine().track_call(call);
+        let plans_deletions = self.ensure_schema(call).await;
         let planning = match self.hooks.before_plan(call, &request).await {
             Ok(planning) => planning,
             Err(diagnostics) => return Ok(PlanResourceChangeResponse { diagnostics, ..Default::default() }),
         };
         let is_deletion = request.proposed_new_state.is_null() && !request.prior_state.is_null();
         let mut answer = match is_deletion && !plans_deletions {
-            true => Ok(plan_of_deletion(&request)),
+            true => Ok(default_destroy_plan(&request)),
             false => self.inner.plan_resource_change(call, request.clone()).await,
         };
         let said = self.hooks.after_plan(call, &request, planning, answer.as_ref()).await;
-        add(&mut answer, said, |answer| &mut answer.diagnostics);
+        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
         answer
     }
 
@@ -156,8 +156,8 @@ impl Layer for Integrated {
         call: &Call,
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
-        let _under_way = self.hooks.engine().begin(call);
-        self.learn(call).await;
+        let _under_way = self.hooks.engine().track_call(call);
+        self.ensure_schema(call).await;
         let applying = match self.hooks.before_apply(call, &request).await {
             Ok(applying) => applying,
             // Without a new state, Terraform retains the prior state and private data, and Pulumi its outputs.
@@ -165,7 +165,7 @@ impl Layer for Integrated {
         };
         let mut answer = self.inner.apply_resource_change(call, request).await;
         let said = self.hooks.after_apply(call, applying, answer.as_ref()).await;
-        add(&mut answer, said, |answer| &mut answer.diagnostics);
+        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
         answer
     }
 
@@ -174,15 +174,15 @@ impl Layer for Integrated {
         call: &Call,
         request: ReadDataSourceRequest,
     ) -> Result<ReadDataSourceResponse, CallError> {
-        let _under_way = self.hooks.engine().begin(call);
-        self.learn(call).await;
+        let _under_way = self.hooks.engine().track_call(call);
+        self.ensure_schema(call).await;
         let reading = match self.hooks.before_read(call, &request).await {
             Ok(reading) => reading,
             Err(diagnostics) => return Ok(ReadDataSourceResponse { diagnostics, ..Default::default() }),
         };
         let mut answer = self.inner.read_data_source(call, request).await;
         let said = self.hooks.after_read(call, reading, answer.as_ref()).await;
-        add(&mut answer, said, |answer| &mut answer.diagnostics);
+        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
         answer
     }
 
@@ -191,15 +191,15 @@ impl Layer for Integrated {
         call: &Call,
         request: OpenEphemeralResourceRequest,
     ) -> Result<OpenEphemeralResourceResponse, CallError> {
-        let _under_way = self.hooks.engine().begin(call);
-        self.learn(call).await;
+        let _under_way = self.hooks.engine().track_call(call);
+        self.ensure_schema(call).await;
         let opening = match self.hooks.before_open(call, &request).await {
             Ok(opening) => opening,
             Err(diagnostics) => return Ok(OpenEphemeralResourceResponse { diagnostics, ..Default::default() }),
         };
         let mut answer = self.inner.open_ephemeral_resource(call, request).await;
         let said = self.hooks.after_open(call, opening, answer.as_ref()).await;
-        add(&mut answer, said, |answer| &mut answer.diagnostics);
+        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
         answer
     }
 
@@ -208,8 +208,8 @@ impl Layer for Integrated {
         call: &Call,
         request: InvokeActionRequest,
     ) -> Result<InvokeActionResponse, CallError> {
-        let under_way = self.hooks.engine().begin(call);
-        self.learn(call).await;
+        let under_way = self.hooks.engine().track_call(call);
+        self.ensure_schema(call).await;
         let invoking = match self.hooks.before_invoke(call, &request).await {
             Ok(invoking) => invoking,
             Err(diagnostics) => {
@@ -242,7 +242,11 @@ impl Layer for Integrated {
 }
 
 /// Appends the integrations' diagnostics to a successful response.
-fn add<T>(answer: &mut Result<T, CallError>, said: Diagnostics, diagnostics: impl Fn(&mut T) -> &mut Diagnostics) {
+fn append_diagnostics<T>(
+    answer: &mut Result<T, CallError>,
+    said: Diagnostics,
+    diagnostics: impl Fn(&mut T) -> &mut Diagnostics,
+) {
     if let Ok(answer) = answer {
         diagnostics(answer).extend(said);
     }

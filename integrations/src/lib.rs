@@ -6,7 +6,7 @@
 //! [`redaction`] removes secrets, and the [`Engine`] calls the integrations and merges their responses. [`process`] manages
 //! each child. Callers supply a [`process::Launcher`], so this crate depends on neither Deno nor gRPC.
 //!
-//! [`run`] holds the state that a command's provider processes share, [`wrapper`] implements `denobridge run`, and
+//! [`run_state`] holds the state that a command's provider processes share, [`supervisor`] implements `denobridge run`, and
 //! [`report`] writes the JSONL and HTML reports.
 
 mod backend;
@@ -20,13 +20,17 @@ pub mod protocol;
 mod recording;
 pub mod redaction;
 pub mod report;
-pub mod run;
+pub mod run_state;
 mod saved_plan;
 mod state_file;
-pub mod wrapper;
+pub mod supervisor;
 
-pub use engine::{Engine, EngineOptions, Outcome, WithinOptions};
+pub use engine::{Engine, EngineOptions, Outcome, RemoteEngineOptions};
 pub use hook::{Hook, Moment, Subject};
 pub use hooks::{Hooks, HooksOptions};
 pub use layer::Integrated;
 pub use recording::RunSecrets;
+
+// Released names.
+#[doc(hidden)]
+pub use self::{RemoteEngineOptions as WithinOptions, run_state as run, supervisor as wrapper};

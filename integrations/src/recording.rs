@@ -29,18 +29,18 @@ impl RunSecrets {
         if !hooks.engine().shares_secrets() {
             return inner;
         }
-        hooks.learn_state_file();
+        hooks.collect_state_file_secrets();
         Arc::new(Layered(Self { inner, hooks, recorder, cursor: Mutex::default(), has_joined: AtomicBool::new(false) }))
     }
 
     async fn update_recorder(&self) {
         let engine = self.hooks.engine();
-        self.hooks.learn_stored_secrets().await;
+        self.hooks.collect_stored_secrets().await;
         if self.has_joined.load(Ordering::Relaxed) {
             engine.sync_secrets().await;
         }
         let mut cursor = self.cursor.lock();
-        for secret in engine.known().export_shared(&mut cursor) {
+        for secret in engine.known_secrets().export_shared(&mut cursor) {
             self.recorder.placeholders().text(&secret.text);
         }
     }

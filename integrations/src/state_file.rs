@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 /// A state file larger than this is not read: the guess is not worth the time.
-const LARGEST: u64 = 64 << 20;
+const MAX_FILE_BYTES: u64 = 64 << 20;
 
 /// Addresses by type and ID. Ambiguous entries are `None`.
 #[derive(Debug, Default)]
@@ -53,7 +53,7 @@ struct Attributes {
 impl Addresses {
     /// Indexes a state file. A missing or unreadable file gives an empty index.
     pub(crate) fn read(path: Option<&Path>) -> Self {
-        let small = |path: &&Path| path.metadata().is_ok_and(|metadata| metadata.len() <= LARGEST);
+        let small = |path: &&Path| path.metadata().is_ok_and(|metadata| metadata.len() <= MAX_FILE_BYTES);
         let text = path.filter(small).and_then(|path| std::fs::read(path).ok());
         let state = text.and_then(|text| serde_json::from_slice::<StateFile>(&text).ok());
         let mut addresses = HashMap::new();

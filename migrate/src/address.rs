@@ -42,7 +42,7 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    pub fn plain(name: impl Into<String>) -> Self {
+    pub fn without_key(name: impl Into<String>) -> Self {
         Self { name: name.into(), key: None }
     }
 
@@ -73,7 +73,7 @@ impl Module {
         for step in parse_path(text)?.steps() {
             let key = match step {
                 PathStep::Attribute(name) => {
-                    steps.push(Step::plain(&**name));
+                    steps.push(Step::without_key(&**name));
                     continue;
                 }
                 PathStep::Key(key) => Key::Name(key.to_string()),
@@ -84,7 +84,7 @@ impl Module {
         }
         let (mut module, mut rest) = (Self::default(), steps.as_slice());
         while let [keyword, call, after @ ..] = rest
-            && *keyword == Step::plain("module")
+            && *keyword == Step::without_key("module")
         {
             module.0.push(call.clone());
             rest = after;
@@ -97,11 +97,11 @@ impl Module {
     }
 
     pub fn without_keys(&self) -> Self {
-        Self(self.0.iter().map(|step| Step::plain(&step.name)).collect())
+        Self(self.0.iter().map(|step| Step::without_key(&step.name)).collect())
     }
 
     /// The path in the syntax of a state file, or `None` for the root module.
-    pub fn in_state(&self) -> Option<String> {
+    pub fn to_state_syntax(&self) -> Option<String> {
         self.to_string().strip_suffix('.').map(str::to_owned)
     }
 }
@@ -170,10 +170,10 @@ impl Target {
     }
 
     /// Selects the instances of `pattern`, which may lack keys.
-    pub fn of(pattern: &Address) -> Self {
+    pub fn from_pattern(pattern: &Address) -> Self {
         Self {
             module: pattern.module.clone(),
-            resource: Some([Step::plain(&pattern.type_name), pattern.resource.clone()]),
+            resource: Some([Step::without_key(&pattern.type_name), pattern.resource.clone()]),
         }
     }
 

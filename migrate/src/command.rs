@@ -7,7 +7,7 @@ use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anstream::adapter::strip_str;
-use denobridge_process::children::{Spawned, Watcher, WatcherProgram, spawn_without_terminal};
+use denobridge_process::children::{SpawnedProcess, Watcher, WatcherProgram, spawn_without_terminal};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 
 use crate::{Error, Result};
@@ -63,7 +63,7 @@ impl Command {
         };
         // A library cannot assume that its executable can run as a watcher.
         let spawned = spawn_without_terminal(process, Watcher::new(WatcherProgram::None)).await.map_err(failed)?;
-        let (status, stdout, stderr) = Running(spawned).finish(&input).await.map_err(failed)?;
+        let (status, stdout, stderr) = RunningCommand(spawned).finish(&input).await.map_err(failed)?;
         Ok(Output { succeeded: status.success(), stdout, stderr, title })
     }
 
@@ -75,11 +75,11 @@ impl Command {
 }
 
 /// A command and its descendants, which stop if the migration is cancelled.
-struct Running(Spawned);
+struct RunningCommand(SpawnedProcess);
 
-impl Running {
+impl RunningCommand {
     async fn finish(mut self, input: &[u8]) -> io::Result<(ExitStatus, String, String)> {
-        async fn read(pipe: Option<impl AsyncRead + Unpin>) -> io::Result<String> {
+        async fn read_pipe(pipe: Option<impl AsyncRead + Unpin>) -> io::Result<String> {
             let mut bytes = Vec::new();
             if let Some(mut pipe) = pipe {
                 pipe.read_to_end(&mut bytes).await?;
@@ -90,15 +90,16 @@ impl Running {
         let stdin = child.stdin.take();
         // A command that stops reading reports the reason through its exit status.
         let write = async { stdin?.write_all(input).await.ok() };
-        let (_, stdout, stderr) = tokio::join!(write, read(child.stdout.as_mut()), read(child.stderr.as_mut()));
+        let (_, stdout, stderr) =
+            tokio::join!(write, read_pipe(child.stdout.as_mut()), read_pipe(child.stderr.as_mut()));
         Ok((child.wait().await?, stdout?, stderr?))
     }
 }
 
-impl Drop for Running {
+impl Drop for RunningCommand {
     /// Dropping the group afterwards kills the processes that remain.
     fn drop(&mut self) {
-        let (Spawned { child, group, .. }, deadline) = (&mut self.0, Instant::now() + GRACE_PERIOD);
+        let (SpawnedProcess { child, group, .. }, deadline) = (&mut self.0, Instant::now() + GRACE_PERIOD);
         group.terminate();
         while matches!(child.try_wait(), Ok(None)) && Instant::now() < deadline {
             std::thread::sleep(Duration::from_millis(20));

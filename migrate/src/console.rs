@@ -41,14 +41,14 @@ impl Console {
     }
 
     /// Reports the number of converted resources, at most once per interval.
-    pub fn converted(&mut self, done: usize, total: usize) {
+    pub fn report_progress(&mut self, done: usize, total: usize) {
         if done > 0 && self.last_progress.elapsed() >= PROGRESS_INTERVAL {
             self.step(&format!("Converted {done} of {total} resources"));
         }
     }
 
     /// Redacts an error, which may quote a provider or a tool.
-    pub fn redacted(&self, error: &Error) -> Error {
+    pub fn redact_error(&self, error: &Error) -> Error {
         Error::new(self.secrets.mask(&error.0))
     }
 }

@@ -96,7 +96,7 @@ fn words(text: &str) -> Vec<&str> {
 }
 
 /// The last three steps of an attribute path, which are enough to name a value.
-pub(crate) fn path_ending(path: &str) -> &str {
+pub(crate) fn path_suffix(path: &str) -> &str {
     path.rmatch_indices('.').nth(2).map_or(path, |(position, _)| &path[position + 1..])
 }
 
@@ -128,7 +128,7 @@ mod tests {
     fn identifiers_are_valid_and_unique() {
         assert_eq!(["module.net.a[0]", "1 b", "é"].map(snake_case), ["net_a_0", "item_1_b", "item"]);
         assert_eq!(["module.net.a[0]", "My-vpc"].map(camel_case), ["netA0", "myVpc"]);
-        assert_eq!(["a", "a.b.c", "spec.pod.env[1].value"].map(path_ending), ["a", "a.b.c", "pod.env[1].value"]);
+        assert_eq!(["a", "a.b.c", "spec.pod.env[1].value"].map(path_suffix), ["a", "a.b.c", "pod.env[1].value"]);
         let mut identifiers = Identifiers::default();
         assert_eq!(["a_2", "a", "a", "a"].map(|name| identifiers.unique(name)), ["a_2", "a", "a_3", "a_4"]);
     }

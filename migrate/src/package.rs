@@ -52,7 +52,7 @@ impl StoredParameter {
     }
 
     /// The same package at another path.
-    pub fn located_at(mut self, path: &str) -> Self {
+    pub fn with_location(mut self, path: &str) -> Self {
         for pointer in LOCATIONS {
             if let Some(location) = self.0.pointer_mut(pointer) {
                 *location = path.into();
@@ -75,7 +75,7 @@ pub(crate) struct Plugin {
 
 impl Plugin {
     /// Generates the whole schema, which takes seconds for a large provider.
-    pub fn of(package: &ServedPackage) -> Result<Self> {
+    pub fn from_package(package: &ServedPackage) -> Result<Self> {
         #[derive(serde::Deserialize)]
         struct Schema {
             #[serde(default)]

@@ -7,7 +7,7 @@ use denobridge_pulumi::translate::inputs::exact;
 use serde_json::{Value as Json, json};
 
 /// A JSON document up to this length stays a string, unless it has references.
-pub(crate) const SHORT_DOCUMENT: usize = 60;
+pub(crate) const MAX_INLINE_JSON_LENGTH: usize = 60;
 
 /// Whether `is_found` accepts the value or any part of it.
 pub(crate) fn contains(value: &Value, is_found: &impl Fn(&Value) -> bool) -> bool {
@@ -15,7 +15,12 @@ pub(crate) fn contains(value: &Value, is_found: &impl Fn(&Value) -> bool) -> boo
 }
 
 /// Describes a path that a provider would not find from the destination folder.
-pub(crate) fn stranded_path(name: &str, value: &Value, source: &Path, destination: &Path) -> Option<&'static str> {
+pub(crate) fn describe_unreachable_path(
+    name: &str,
+    value: &Value,
+    source: &Path,
+    destination: &Path,
+) -> Option<&'static str> {
     // A plain file name can also be the name of an object, such as a key in a bucket.
     let names_a_file = ["file", "path", "source", "script"].iter().any(|word| name.contains(word));
     let is_stranded = |text: &str| {
@@ -27,7 +32,7 @@ pub(crate) fn stranded_path(name: &str, value: &Value, source: &Path, destinatio
 }
 
 /// Describes a number that a double cannot represent.
-pub(crate) fn inexact_number(value: &Value) -> Option<&'static str> {
+pub(crate) fn describe_inexact_number(value: &Value) -> Option<&'static str> {
     let found = contains(value, &|part| part.as_number().is_some_and(|it| exact(it.to_f64()).as_ref() != Some(it)));
     found.then_some(
         "has more digits than a Pulumi program can hold; the state is exact, but a replacement would round it",
@@ -35,7 +40,7 @@ pub(crate) fn inexact_number(value: &Value) -> Option<&'static str> {
 }
 
 /// Parses a JSON document if `jsonencode` returns exactly this text for it in every language.
-pub(crate) fn json_document(text: &str) -> Option<Json> {
+pub(crate) fn parse_json_document(text: &str) -> Option<Json> {
     fn is_portable(value: &Json) -> bool {
         // JavaScript moves numeric keys, and YAML reads some keys as functions.
         let is_key = |key: &String| key.starts_with(char::is_alphabetic) && !key.contains("::");

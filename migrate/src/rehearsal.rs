@@ -6,7 +6,7 @@ use denobridge_pulumi::property_value::wire::UNKNOWN;
 use serde_json::Value as Json;
 
 use crate::console::Console;
-use crate::pulumi::deployment::MASKED;
+use crate::pulumi::deployment::MASKED_SECRET;
 use crate::{Error, Result};
 
 /// A resource that a plan or preview would change.
@@ -47,20 +47,22 @@ impl Change {
 
 /// Whether a previewed input and a planned attribute can be the same value. The names inside them differ, and the attribute
 /// also has defaults, so this compares their sizes and their scalars.
-pub(crate) fn can_agree(input: &Json, plan: &Change, attribute: &str) -> bool {
-    fn scalars<'j>(value: &'j Json, out: &mut Vec<&'j Json>) {
+pub(crate) fn values_may_match(input: &Json, plan: &Change, attribute: &str) -> bool {
+    fn collect_scalars<'j>(value: &'j Json, out: &mut Vec<&'j Json>) {
         match value {
-            Json::Array(items) => items.iter().for_each(|item| scalars(item, out)),
-            Json::Object(entries) => entries.values().for_each(|entry| scalars(entry, out)),
+            Json::Array(items) => items.iter().for_each(|item| collect_scalars(item, out)),
+            Json::Object(entries) => entries.values().for_each(|entry| collect_scalars(entry, out)),
             _ => out.extend(
                 Some(value).filter(|it| !it.is_null() && **it != "" && **it != false && it.as_f64() != Some(0.0)),
             ),
         }
     }
     let (planned, mut given, mut available) = (&plan.after[attribute], Vec::new(), Vec::new());
-    scalars(input, &mut given);
-    scalars(planned, &mut available);
-    if plan.unknown.iter().any(|name| name == attribute) || given.iter().any(|it| **it == MASKED || **it == UNKNOWN) {
+    collect_scalars(input, &mut given);
+    collect_scalars(planned, &mut available);
+    if plan.unknown.iter().any(|name| name == attribute)
+        || given.iter().any(|it| **it == MASKED_SECRET || **it == UNKNOWN)
+    {
         return true;
     }
     let has_same_size = match (input, planned) {
@@ -74,7 +76,7 @@ pub(crate) fn can_agree(input: &Json, plan: &Change, attribute: &str) -> bool {
 }
 
 /// The error for a rehearsal that failed.
-pub(crate) fn failure(error: &Error) -> Error {
+pub(crate) fn rehearsal_error(error: &Error) -> Error {
     Error::new(format!("no state was written, because the rehearsal failed. {error}"))
         .hint("fix the error and run this command again, or pass --accept-changes to write the state anyway")
 }
@@ -111,7 +113,9 @@ pub(crate) fn print_changes(command: &str, changes: Option<Result<Vec<Change>>>,
             let title = format!("`{command}` shows changes. Review them before you apply:");
             console.list(&title, changes.iter().map(|change| change.line(console)));
         }
-        Some(Err(error)) => console.print(&format!("\nThe migration is not verified. {}", console.redacted(&error))),
+        Some(Err(error)) => {
+            console.print(&format!("\nThe migration is not verified. {}", console.redact_error(&error)))
+        }
     }
 }
 
@@ -135,8 +139,9 @@ mod tests {
 
     #[test]
     fn different_values_do_not_match() {
-        let agrees =
-            |input, planned| can_agree(&input, &Change { after: json!({"a": planned}), ..change("update", &[]) }, "a");
+        let agrees = |input, planned| {
+            values_may_match(&input, &Change { after: json!({"a": planned}), ..change("update", &[]) }, "a")
+        };
         assert!(agrees(json!([{"fromPort": 1}]), json!([{"from_port": 1, "mode": "default"}])));
         assert!(agrees(json!("[secret]"), json!("b")));
         assert!(!agrees(json!(1), json!(400)));

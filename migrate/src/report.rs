@@ -53,16 +53,16 @@ impl Report {
     }
 
     /// Adds a warning that is printed once, with all resources that it applies to.
-    pub fn warn_about(&mut self, resource: impl ToString, warning: String) {
+    pub fn warn_for_resource(&mut self, resource: impl ToString, warning: String) {
         self.affected.entry(warning).or_default().insert(resource.to_string());
     }
 
     /// Prints the report, and returns whether the migration should go on to write.
-    pub fn conclude(&self, options: &Options, console: &Console) -> Result<bool> {
+    pub fn print_summary(&self, options: &Options, console: &Console) -> Result<bool> {
         if !self.rows.is_empty() {
-            console.print(&self.table());
+            console.print(&self.render_table());
         }
-        console.list("Cannot move:", self.reasons(console));
+        console.list("Cannot move:", self.grouped_reasons(console));
         console.list("Skipped:", &self.skipped);
         console.list("Variables in generated code:", &self.variables);
         let shared =
@@ -80,7 +80,7 @@ impl Report {
     }
 
     /// Each reason, after the resources that it applies to.
-    fn reasons(&self, console: &Console) -> impl Iterator<Item = String> {
+    fn grouped_reasons(&self, console: &Console) -> impl Iterator<Item = String> {
         let mut by_reason = BTreeMap::<_, Vec<_>>::new();
         for (resource, reason) in &self.blocked {
             by_reason.entry(reason.to_string()).or_default().push(resource.as_str());
@@ -91,7 +91,7 @@ impl Report {
         by_reason.into_iter().map(line)
     }
 
-    fn table(&self) -> String {
+    fn render_table(&self) -> String {
         let cells = |row: &Row| {
             let action = if row.is_moved { "moved" } else { "move" };
             [action.to_owned(), row.source.clone(), row.destination.clone(), row.options.join(", ")]

@@ -44,7 +44,7 @@ pub(crate) fn scratch_folder() -> Result<tempfile::TempDir> {
 }
 
 /// The error for a destination that changed during the migration.
-pub(crate) fn changed_meanwhile() -> Error {
+pub(crate) fn concurrent_change_error() -> Error {
     Error::new("the destination state changed during the migration, so it was not written")
         .hint("wait for other operations to finish, then run this command again")
 }

@@ -36,7 +36,7 @@ impl Plugin {
     #[must_use]
     pub fn new(address: impl Into<String>, version: impl Into<String>) -> Self {
         let (address, version) = (address.into(), version.into());
-        Self { pulumi: denobridge_pulumi::plugin(name_in(&address), &version), address, version }
+        Self { pulumi: denobridge_pulumi::plugin(name_from_address(&address), &version), address, version }
     }
 
     /// Sets the metadata of the Pulumi package, such as its description, licence and download URL.
@@ -52,7 +52,7 @@ impl Plugin {
     }
 }
 
-fn name_in(address: &str) -> &str {
+fn name_from_address(address: &str) -> &str {
     address.rsplit('/').next().unwrap_or(address)
 }
 
@@ -111,7 +111,10 @@ async fn run(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Syn
             print!("{}", package::run(&plugin, provider(), &arguments).await?);
         }
         Some(_) => {
-            let code = denobridge_terraform::refuse_direct_start(&format!("terraform-provider-{}", name_in(&address)));
+            let code = denobridge_terraform::refuse_direct_start(&format!(
+                "terraform-provider-{}",
+                name_from_address(&address)
+            ));
             eprintln!("hint: to debug or package the provider, see `--help`");
             return Ok(code);
         }

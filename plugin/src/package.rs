@@ -14,7 +14,7 @@ use denobridge_framework::documentation::{self, Documentation, Sources};
 use denobridge_process::files::copy_atomically;
 use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty, writing};
 
-use crate::{Plugin, name_in};
+use crate::{Plugin, name_from_address};
 
 /// Arguments of the `package` command.
 #[derive(Args)]
@@ -54,7 +54,7 @@ pub(crate) async fn run(plugin: &Plugin, provider: ProviderBuilder, arguments: &
 
 async fn write(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: &Arguments) -> Result<Vec<PathBuf>> {
     let Arguments { out, binary, root, mirror, sign } = arguments;
-    let (name, addresses) = (name_in(&plugin.address), qualified_addresses(&plugin.address)?);
+    let (name, addresses) = (name_from_address(&plugin.address), qualified_addresses(&plugin.address)?);
     ensure!(plugin.version != "0.0.0", "Terraform never installs version 0.0.0\nhint: set the version in Cargo.toml");
     let package = plugin.pulumi.clone().source(Arc::clone(&provider)).package(&Call::new()).await?.package;
     let schema = schema_of(&Call::new(), &*provider).await.map_err(|reason| anyhow!(reason))?;

@@ -8,13 +8,13 @@ use crate::inspect;
 /// Quotes one argument for the user's shell.
 #[must_use]
 pub fn quote(word: &str) -> String {
-    Shell::current().word(word)
+    Shell::current().quote_word(word)
 }
 
 /// Quotes a path for the user's shell, so that no command mistakes it for an option.
 #[must_use]
 pub fn quote_path(path: &Path) -> String {
-    Shell::current().path(path)
+    Shell::current().quote_path(path)
 }
 
 /// A family of shells with the same quoting rules.
@@ -43,11 +43,11 @@ impl Shell {
 
     fn detect() -> Self {
         let parent = inspect::parent_id().and_then(|id| inspect::arguments(id).into_iter().next());
-        let found = parent.into_iter().chain(std::env::var("SHELL")).find_map(|program| Self::named(&program));
+        let found = parent.into_iter().chain(std::env::var("SHELL")).find_map(|program| Self::from_program(&program));
         found.unwrap_or(if cfg!(windows) { Self::Pwsh5 } else { Self::Posix })
     }
 
-    fn named(program: &str) -> Option<Self> {
+    fn from_program(program: &str) -> Option<Self> {
         // The name of a login shell starts with a hyphen.
         Some(match Path::new(program).file_stem()?.to_str()?.trim_start_matches('-').to_lowercase().as_str() {
             "sh" | "bash" | "dash" | "ksh" | "zsh" => Self::Posix,
@@ -61,15 +61,15 @@ impl Shell {
     }
 
     /// Quotes and joins the words of a command.
-    pub fn command<'w>(self, words: impl IntoIterator<Item = &'w str>) -> String {
-        words.into_iter().map(|word| self.word(word)).collect::<Vec<_>>().join(" ")
+    pub fn format_command<'w>(self, words: impl IntoIterator<Item = &'w str>) -> String {
+        words.into_iter().map(|word| self.quote_word(word)).collect::<Vec<_>>().join(" ")
     }
 
     /// Sets an environment variable for one command.
     pub fn with_variable(self, name: &str, value: &str, command: &str) -> String {
         match self {
-            Self::Posix => format!("{name}={} {command}", self.word(value)),
-            Self::Csh | Self::Fish => format!("env {name}={} {command}", self.word(value)),
+            Self::Posix => format!("{name}={} {command}", self.quote_word(value)),
+            Self::Csh | Self::Fish => format!("env {name}={} {command}", self.quote_word(value)),
             Self::Pwsh | Self::Pwsh5 => {
                 format!("$env:{name} = {}; {command}; $env:{name} = $null", powershell_string(value))
             }
@@ -86,18 +86,20 @@ impl Shell {
                 ("Remove-Item -Recurse -LiteralPath", ", ", folders.collect())
             }
             Self::Cmd => ("rmdir /s /q", " ", folders.map(|folder| format!("\"{}\"", folder.display())).collect()),
-            Self::Posix | Self::Csh | Self::Fish => ("rm -r", " ", folders.map(|folder| self.path(folder)).collect()),
+            Self::Posix | Self::Csh | Self::Fish => {
+                ("rm -r", " ", folders.map(|folder| self.quote_path(folder)).collect())
+            }
         };
         format!("{command} {}", folders.join(separator))
     }
 
-    fn path(self, path: &Path) -> String {
+    fn quote_path(self, path: &Path) -> String {
         let path = path.to_string_lossy();
-        if path.starts_with('-') { self.word(&format!("./{path}")) } else { self.word(&path) }
+        if path.starts_with('-') { self.quote_word(&format!("./{path}")) } else { self.quote_word(&path) }
     }
 
     /// Quotes one argument.
-    pub fn word(self, word: &str) -> String {
+    pub fn quote_word(self, word: &str) -> String {
         // zsh expands a word that starts with `=`.
         let is_plain = !word.is_empty()
             && !word.starts_with('=')
@@ -159,8 +161,11 @@ mod tests {
             ("PowerShell.exe", r#"$env:A = 'b'; t '-d=a.b' 'k[\"it''s \\\"\"]'; $env:A = $null"#),
             ("cmd.exe", r#"set "A=b" & t -d=a.b "k[\"it's \\\"\"]" & set "A=""#),
         ] {
-            let shell = Shell::named(program).unwrap();
-            assert_eq!(shell.with_variable("A", "b", &shell.command(["t", "-d=a.b", r#"k["it's \""]"#])), expected);
+            let shell = Shell::from_program(program).unwrap();
+            assert_eq!(
+                shell.with_variable("A", "b", &shell.format_command(["t", "-d=a.b", r#"k["it's \""]"#])),
+                expected
+            );
         }
     }
 }

@@ -15,14 +15,14 @@ impl Conventions {
     ///
     /// The Go bridge ignores such properties silently, so existing programs may send them, for example from an SDK
     /// generated for another provider version.
-    pub(crate) fn passes_over_unknown_properties(self) -> bool {
+    pub(crate) fn ignores_unknown_properties(self) -> bool {
         self == Self::GoBridge
     }
 
     /// Whether an import minimizes its inputs.
     ///
     /// SDKv2 providers return false, zero or an empty string for every unset attribute.
-    pub(crate) fn imports_what_matters(self) -> bool {
+    pub(crate) fn minimizes_import_inputs(self) -> bool {
         self == Self::GoBridge
     }
 
@@ -36,7 +36,7 @@ impl Conventions {
     /// Whether attribute names in double quotes are also translated in diagnostics.
     ///
     /// Native providers and scripts use backticks. Go providers use `%q`.
-    pub(crate) fn quotes_names_as_go_does(self) -> bool {
+    pub(crate) fn translates_double_quoted_names(self) -> bool {
         self == Self::GoBridge
     }
 
@@ -50,7 +50,7 @@ impl Conventions {
     /// Whether an import ID that is a JSON object is parsed as a resource identity.
     ///
     /// Native import IDs can be JSON objects themselves, for example to specify a script's permissions.
-    pub(crate) fn reads_identities_in_ids(self) -> bool {
+    pub(crate) fn parses_identity_import_ids(self) -> bool {
         self == Self::GoBridge
     }
 }

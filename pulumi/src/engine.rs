@@ -27,7 +27,7 @@ use crate::redactor::Redactor;
 const QUEUE_LENGTH: usize = 1024;
 
 /// The timeout for connecting and for sending one line. A line that times out is dropped.
-const SEND_LIMIT: Duration = Duration::from_secs(5);
+const SEND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Longer messages are truncated to this many bytes. The engine accepts 400 MiB, but terminals cannot display that.
 const MESSAGE_LIMIT: usize = 64 << 10;
@@ -91,7 +91,7 @@ impl EngineLog {
     }
 
     /// Registers the sensitive attributes of raw state for redaction.
-    pub(crate) fn learn_stored(&self, block: &Block, stored: &serde_json::Value) {
+    pub(crate) fn register_state_secrets(&self, block: &Block, stored: &serde_json::Value) {
         let mut secrets = Secrets::default();
         secrets.add_stored(block, stored);
         self.redactor.add(&secrets);
@@ -175,7 +175,7 @@ impl Sender {
             match item {
                 Item::Line(request) => {
                     self.deliver(request).await;
-                    self.tell_dropped().await;
+                    self.report_dropped().await;
                 }
                 Item::Flush(done) => {
                     // The caller may have timed out.
@@ -185,7 +185,7 @@ impl Sender {
         }
     }
 
-    async fn tell_dropped(&mut self) {
+    async fn report_dropped(&mut self) {
         let dropped = self.inner.upgrade().map_or(0, |inner| inner.dropped.swap(0, Ordering::Relaxed));
         if dropped > 0 {
             self.deliver(LogRequest {
@@ -199,7 +199,7 @@ impl Sender {
 
     /// Sends one line. Errors are ignored, because logging must never fail an operation.
     async fn deliver(&mut self, request: LogRequest) {
-        let sent = tokio::time::timeout(SEND_LIMIT, async {
+        let sent = tokio::time::timeout(SEND_TIMEOUT, async {
             let client = self.client().await?;
             client.log(request).await.ok()
         });

@@ -19,7 +19,7 @@ use crate::proto::pulumirpc::{
 use crate::state::StateError;
 
 /// Formats a timeout: `1 second`, `0.5 seconds`.
-pub(crate) fn in_seconds(limit: Duration) -> String {
+pub(crate) fn format_seconds(limit: Duration) -> String {
     let unit = if limit == Duration::from_secs(1) { "second" } else { "seconds" };
     format!("{} {unit}", limit.as_secs_f64())
 }
@@ -142,12 +142,12 @@ fn with_detail(code: Code, message: String, name: &str, value: Vec<u8>) -> Statu
 }
 
 /// Formats each error diagnostic, using Pulumi property paths.
-pub(crate) fn error_texts(diagnostics: &Diagnostics, names: &ObjectNames) -> Vec<String> {
-    diagnostics.errors().map(|diagnostic| diagnostic_text(diagnostic, names)).collect()
+pub(crate) fn format_errors(diagnostics: &Diagnostics, names: &ObjectNames) -> Vec<String> {
+    diagnostics.errors().map(|diagnostic| format_diagnostic(diagnostic, names)).collect()
 }
 
 /// Formats a diagnostic.
-pub(crate) fn diagnostic_text(diagnostic: &Diagnostic, names: &ObjectNames) -> String {
+pub(crate) fn format_diagnostic(diagnostic: &Diagnostic, names: &ObjectNames) -> String {
     let mut text = diagnostic.summary.clone();
     if !diagnostic.detail.is_empty() && diagnostic.detail != diagnostic.summary {
         if !text.is_empty() {
@@ -155,16 +155,16 @@ pub(crate) fn diagnostic_text(diagnostic: &Diagnostic, names: &ObjectNames) -> S
         }
         text.push_str(&diagnostic.detail);
     }
-    text + &at_property(&diagnostic.attribute, names)
+    text + &property_suffix(&diagnostic.attribute, names)
 }
 
 /// Formats a protocol violation.
-pub(crate) fn violation_text(violation: &Violation, names: &ObjectNames) -> String {
+pub(crate) fn format_violation(violation: &Violation, names: &ObjectNames) -> String {
     format!(
         "{}: {}{}. This is a bug in the provider; please report it to its developers",
         violation.rule.summary(),
         violation.message,
-        at_property(&violation.path, names),
+        property_suffix(&violation.path, names),
     )
 }
 
@@ -172,13 +172,13 @@ pub(crate) fn violation_text(violation: &Violation, names: &ObjectNames) -> Stri
 pub(crate) const PROPERTY_LABEL: &str = " (property `";
 
 /// Formats the Pulumi property path as a suffix, which is empty for the root.
-fn at_property(path: &Path, names: &ObjectNames) -> String {
+fn property_suffix(path: &Path, names: &ObjectNames) -> String {
     let path = names.to_pulumi(path);
     if path.is_root() { String::new() } else { format!("{PROPERTY_LABEL}{path}`)") }
 }
 
 /// Joins several messages into one.
-pub(crate) fn joined(texts: &[String]) -> String {
+pub(crate) fn join_messages(texts: &[String]) -> String {
     match texts {
         [only] => only.clone(),
         several => several.iter().map(|text| format!("\n- {text}")).collect(),
@@ -192,6 +192,6 @@ mod tests {
     #[test]
     fn formats_timeouts_in_seconds() {
         let limits = [Duration::from_secs(1), Duration::from_secs(90), Duration::from_millis(500)];
-        assert_eq!(limits.map(in_seconds), ["1 second", "90 seconds", "0.5 seconds"]);
+        assert_eq!(limits.map(format_seconds), ["1 second", "90 seconds", "0.5 seconds"]);
     }
 }

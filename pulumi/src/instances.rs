@@ -17,20 +17,25 @@ use tonic::transport::server::Connected;
 use crate::deployment::Host;
 use crate::package::PackageSource;
 use crate::server::Options;
-use crate::service::Shared;
+use crate::service::InstanceState;
 
 /// The provider instances of a process.
 pub(crate) enum Instances {
     /// The engine started the plugin. All connections share one instance.
-    One(Arc<Shared>),
+    One(Arc<InstanceState>),
     /// The plugin was started manually.
-    PerConnection { host: Box<Host>, options: Options, source: Arc<dyn PackageSource>, open: Mutex<Vec<Weak<Shared>>> },
+    PerConnection {
+        host: Box<Host>,
+        options: Options,
+        source: Arc<dyn PackageSource>,
+        open: Mutex<Vec<Weak<InstanceState>>>,
+    },
 }
 
 impl Instances {
     pub(crate) fn new(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Self {
         match options.engine_address {
-            Some(_) => Self::One(Arc::new(Shared::new(host, options, source))),
+            Some(_) => Self::One(Arc::new(InstanceState::new(host, options, source))),
             None => Self::PerConnection { host: Box::new(host), options, source, open: Mutex::default() },
         }
     }
@@ -40,7 +45,7 @@ impl Instances {
         match self {
             Self::One(shared) => Connection { stream, instance: Instance(Arc::clone(shared)), _end: None },
             Self::PerConnection { host, options, source, open } => {
-                let shared = Arc::new(Shared::new(Host::clone(host), options.clone(), Arc::clone(source)));
+                let shared = Arc::new(InstanceState::new(Host::clone(host), options.clone(), Arc::clone(source)));
                 let mut open = open.lock();
                 open.retain(|shared| shared.strong_count() > 0);
                 open.push(Arc::downgrade(&shared));
@@ -55,7 +60,7 @@ impl Instances {
         }
     }
 
-    /// Stops immediately because the engine is gone; see [`Shared::abandon`].
+    /// Stops immediately because the engine is gone; see [`InstanceState::abandon`].
     pub(crate) async fn abandon(&self) {
         futures::future::join_all(self.all().iter().map(|shared| shared.abandon())).await;
     }
@@ -65,7 +70,7 @@ impl Instances {
         futures::future::join_all(self.all().iter().map(|shared| shared.shut_down())).await;
     }
 
-    fn all(&self) -> Vec<Arc<Shared>> {
+    fn all(&self) -> Vec<Arc<InstanceState>> {
         match self {
             Self::One(shared) => vec![Arc::clone(shared)],
             Self::PerConnection { open, .. } => open.lock().iter().filter_map(Weak::upgrade).collect(),
@@ -75,7 +80,7 @@ impl Instances {
 
 /// A request extension that identifies the provider instance.
 #[derive(Clone)]
-pub(crate) struct Instance(pub(crate) Arc<Shared>);
+pub(crate) struct Instance(pub(crate) Arc<InstanceState>);
 
 /// A connection and its provider instance.
 pub(crate) struct Connection {

@@ -84,7 +84,7 @@ pub fn started_as_plugin() -> bool {
 mod tests {
     use super::*;
 
-    fn of(arguments: &[&str]) -> Invocation {
+    fn parse_args(arguments: &[&str]) -> Invocation {
         Invocation::of("demo", "1.2.3", arguments)
     }
 
@@ -94,23 +94,25 @@ mod tests {
 
     #[test]
     fn parses_engine_address() {
-        assert_eq!(of(&["127.0.0.1:4711"]), serve(Some("127.0.0.1:4711")));
+        assert_eq!(parse_args(&["127.0.0.1:4711"]), serve(Some("127.0.0.1:4711")));
         let flags = ["--logtostderr", "-v=9", "--tracing", "http://t:1", "--new=flag", "[::1]:1"];
-        assert_eq!(of(&flags), serve(Some("[::1]:1")));
+        assert_eq!(parse_args(&flags), serve(Some("[::1]:1")));
     }
 
     #[test]
     fn missing_address_enables_attach_mode() {
-        assert_eq!(of(&[]), serve(None));
-        assert_eq!(of(&["--tracing", "t:1"]), serve(None));
-        assert_eq!(of(&["--v=9:1"]), serve(None));
+        assert_eq!(parse_args(&[]), serve(None));
+        assert_eq!(parse_args(&["--tracing", "t:1"]), serve(None));
+        assert_eq!(parse_args(&["--v=9:1"]), serve(None));
     }
 
     #[test]
     fn handles_version_help_and_unknown_arguments() {
-        assert_eq!(of(&["--version"]), Invocation::Show("1.2.3\n".to_owned()));
-        assert!(matches!(of(&["-h"]), Invocation::Show(text) if text.contains("PULUMI_DEBUG_PROVIDERS=demo:PORT")));
-        let refused = of(&["install"]);
+        assert_eq!(parse_args(&["--version"]), Invocation::Show("1.2.3\n".to_owned()));
+        assert!(
+            matches!(parse_args(&["-h"]), Invocation::Show(text) if text.contains("PULUMI_DEBUG_PROVIDERS=demo:PORT"))
+        );
+        let refused = parse_args(&["install"]);
         assert!(
             matches!(&refused, Invocation::Refuse(text) if text.starts_with("pulumi-resource-demo: unexpected argument `install`"))
         );

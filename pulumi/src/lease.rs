@@ -14,16 +14,16 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::engine::EngineLog;
-use crate::errors::{diagnostic_text, error_texts};
+use crate::errors::{format_diagnostic, format_errors};
+use crate::message_names::NameTranslator;
 use crate::package::LoadedPackage;
 use crate::proto::pulumirpc::LogSeverity;
-use crate::wording::Wording;
 
 /// The minimum interval between renewals, even if the provider requests an immediate one.
-const SHORTEST_INTERVAL: Duration = Duration::from_secs(1);
+const MIN_RENEW_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How often to recheck the wall clock, which can jump when it is adjusted or the machine sleeps.
-const LONGEST_SLEEP: Duration = Duration::from_secs(30);
+const MAX_SLEEP: Duration = Duration::from_secs(30);
 
 /// An open ephemeral resource.
 pub(crate) struct Lease {
@@ -39,9 +39,9 @@ pub(crate) struct Lease {
 
 /// All open ephemeral resources.
 #[derive(Default)]
-pub(crate) struct Leases(Mutex<Vec<Held>>);
+pub(crate) struct Leases(Mutex<Vec<LeaseTask>>);
 
-struct Held {
+struct LeaseTask {
     name: String,
     end: CancellationToken,
     task: JoinHandle<()>,
@@ -51,7 +51,7 @@ impl Leases {
     /// Holds an open ephemeral resource until [`Leases::close`].
     pub(crate) fn hold(&self, lease: Lease) {
         let end = CancellationToken::new();
-        let held = Held { name: lease.name.clone(), end: end.clone(), task: tokio::spawn(lease.live(end)) };
+        let held = LeaseTask { name: lease.name.clone(), end: end.clone(), task: tokio::spawn(lease.run(end)) };
         self.0.lock().push(held);
     }
 
@@ -61,7 +61,7 @@ impl Leases {
         held.iter().for_each(|held| held.end.cancel());
         let deadline = tokio::time::Instant::now() + limit;
         let mut left = Vec::new();
-        for Held { name, task, .. } in held {
+        for LeaseTask { name, task, .. } in held {
             if tokio::time::timeout_at(deadline, task).await.is_err() {
                 left.push(name);
             }
@@ -71,11 +71,11 @@ impl Leases {
 }
 
 impl Lease {
-    async fn live(mut self, end: CancellationToken) {
+    async fn run(mut self, end: CancellationToken) {
         loop {
             let due = async {
                 match self.renew_at {
-                    Some(at) => reached(at).await,
+                    Some(at) => sleep_until_time(at).await,
                     None => std::future::pending().await,
                 }
             };
@@ -97,12 +97,12 @@ impl Lease {
         match self.package.served.provider.renew_ephemeral_resource(&call, request).await {
             Err(error) => self.warn("failed to renew the ephemeral resource", &error.to_string()),
             Ok(RenewEphemeralResourceResponse { diagnostics, renew_at, private }) => {
-                let failed = self.tell("failed to renew the ephemeral resource", &diagnostics);
+                let failed = self.log_diagnostics("failed to renew the ephemeral resource", &diagnostics);
                 // A failed response may omit the private data, which Close needs.
                 if !failed || !private.is_empty() {
                     self.private = private;
                 }
-                let soonest = SystemTime::now() + SHORTEST_INTERVAL;
+                let soonest = SystemTime::now() + MIN_RENEW_INTERVAL;
                 self.renew_at = renew_at.filter(|_| !failed).map(|at| at.max(soonest));
             }
         }
@@ -113,7 +113,7 @@ impl Lease {
             CloseEphemeralResourceRequest { type_name: Arc::clone(&self.type_name), private: self.private.clone() };
         match self.package.served.provider.close_ephemeral_resource(&self.call(), request).await {
             Err(error) => self.warn("failed to close the ephemeral resource", &error.to_string()),
-            Ok(answer) => drop(self.tell("failed to close the ephemeral resource", &answer.diagnostics)),
+            Ok(answer) => drop(self.log_diagnostics("failed to close the ephemeral resource", &answer.diagnostics)),
         }
     }
 
@@ -122,33 +122,33 @@ impl Lease {
     }
 
     /// Logs the diagnostics and returns whether any is an error.
-    fn tell(&self, what: &str, diagnostics: &Diagnostics) -> bool {
-        error_texts(diagnostics, &self.fields).iter().for_each(|text| self.warn(what, text));
+    fn log_diagnostics(&self, what: &str, diagnostics: &Diagnostics) -> bool {
+        format_errors(diagnostics, &self.fields).iter().for_each(|text| self.warn(what, text));
         for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
-            self.line(&diagnostic_text(warning, &self.fields));
+            self.log_line(&format_diagnostic(warning, &self.fields));
         }
         diagnostics.has_errors()
     }
 
     /// Only warns, because an operation that depends on the ephemeral resource reports its own failure.
     fn warn(&self, what: &str, reason: &str) {
-        self.line(&format!("{what}: {reason}"));
+        self.log_line(&format!("{what}: {reason}"));
     }
 
-    fn line(&self, text: &str) {
+    fn log_line(&self, text: &str) {
         let (package, name) = (&self.package.served, &self.name);
         let names = [&self.fields, &package.package.names.provider];
-        let wording = Wording::of(&names, package.conventions.quotes_names_as_go_does());
+        let wording = NameTranslator::from_tables(&names, package.conventions.translates_double_quoted_names());
         self.log.line(LogSeverity::Warning, "", format!("provider {}: {name}: {}", package.name, wording.apply(text)));
     }
 }
 
 /// Sleeps until a wall-clock time.
-async fn reached(time: SystemTime) {
+async fn sleep_until_time(time: SystemTime) {
     while let Ok(left) = time.duration_since(SystemTime::now()) {
         if left.is_zero() {
             return;
         }
-        tokio::time::sleep(left.min(LONGEST_SLEEP)).await;
+        tokio::time::sleep(left.min(MAX_SLEEP)).await;
     }
 }

@@ -15,15 +15,16 @@
 //! - `state` defines how resources are stored in Pulumi state, and [`conversion`] converts them without an engine.
 
 mod assets;
-mod configured;
 mod conventions;
 mod deployment;
 pub mod engine;
 mod errors;
 mod instances;
 mod invocation;
+mod last_config;
 mod lease;
 mod lifecycle;
+mod message_names;
 mod options;
 pub mod package;
 mod plugin;
@@ -35,7 +36,6 @@ pub mod server;
 mod service;
 pub mod state;
 pub mod translate;
-mod wording;
 
 pub use conventions::Conventions;
 pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};

@@ -15,8 +15,8 @@ use denobridge_sdk_gen::{ComponentNames, Package};
 use parking_lot::{Mutex, RwLock};
 use thiserror::Error;
 
-use crate::configured::LastConfiguration;
 use crate::conventions::Conventions;
+use crate::last_config::LastConfiguration;
 use crate::lifecycle::SecretInputs;
 use crate::options::LifecycleOptions;
 use crate::recording::SecretNames;
@@ -59,15 +59,15 @@ pub struct ServedPackage {
 impl ServedPackage {
     /// Generates the package schema. The text is not retained, because it is large and the engine requests it once.
     pub(crate) fn schema_text(&self) -> Result<String, PackageError> {
-        self.package.schema.generate().map_err(|error| self.failed_to("generate the schema", error))
+        self.package.schema.generate().map_err(|error| self.action_error("generate the schema", error))
     }
 
     fn secret_names(&self) -> Result<SecretNames, PackageError> {
         let schema = serde_json::from_str(&self.schema_text()?);
-        Ok(SecretNames::of(&schema.map_err(|error| self.failed_to("parse the schema", error))?))
+        Ok(SecretNames::from_schema(&schema.map_err(|error| self.action_error("parse the schema", error))?))
     }
 
-    pub(crate) fn failed_to(&self, action: &str, reason: impl Display) -> PackageError {
+    pub(crate) fn action_error(&self, action: &str, reason: impl Display) -> PackageError {
         PackageError::Unavailable(format!("failed to {action} for package {}: {reason}", self.name))
     }
 }
@@ -130,11 +130,11 @@ impl LoadedPackage {
     /// Decodes no types, unless the run is recorded: redaction needs the secret properties of the whole package.
     pub(crate) async fn load(call: &Call, mut served: ServedPackage, is_recorded: bool) -> Result<Self, PackageError> {
         let schema = catalog_of(call, &*served.provider).await;
-        let schema = schema.map_err(|reason| served.failed_to("load the provider schema", reason))?;
+        let schema = schema.map_err(|reason| served.action_error("load the provider schema", reason))?;
         let secret_names = if is_recorded { served.secret_names()? } else { SecretNames::default() };
         let last_configuration = LastConfiguration::default();
         if served.conventions == Conventions::GoBridge {
-            served.provider = last_configuration.of(served.provider);
+            served.provider = last_configuration.wrap(served.provider);
         }
         let (options, settings_unknown, secret_settings, state_types) = Default::default();
         Ok(Self {
@@ -157,7 +157,7 @@ impl LoadedPackage {
     /// Looks up a component by token. The first lookup decodes its schema and builds its name tables.
     pub(crate) fn component(&self, token: &str) -> Result<Option<Arc<ComponentNames>>, PackageError> {
         let component = self.served.package.names.try_component(token);
-        Ok(component.map_err(|error| self.served.failed_to(&format!("load `{token}`"), error))?.cloned())
+        Ok(component.map_err(|error| self.served.action_error(&format!("load `{token}`"), error))?.cloned())
     }
 
     /// Caches the implied type of a resource's schema. Deriving it walks the whole schema, however small the state is.
@@ -170,6 +170,6 @@ impl LoadedPackage {
     pub(crate) fn schema_of(&self, component: &ComponentNames) -> Result<Option<&Schema>, PackageError> {
         let Some(kind) = component.kind.schema_kind() else { return Ok(None) };
         let schema = self.schema.get(kind, &component.type_name);
-        schema.map_err(|error| self.served.failed_to(&format!("load `{}`", component.token), error))
+        schema.map_err(|error| self.served.action_error(&format!("load `{}`", component.token), error))
     }
 }

@@ -26,7 +26,7 @@ pub const MAX_MESSAGE_BYTES: usize = 400 << 20;
 const WINDOW_BYTES: u32 = 4 << 20;
 
 /// The timeout for sending final responses at shutdown.
-const LAST_ANSWERS_LIMIT: Duration = Duration::from_millis(500);
+const FINAL_RESPONSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The reason for shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -161,7 +161,7 @@ impl PulumiServer {
         if ending == Ending::Asked {
             // The final responses still have to be sent.
             last_answers.cancel();
-            let _ = tokio::time::timeout(LAST_ANSWERS_LIMIT, serving).await;
+            let _ = tokio::time::timeout(FINAL_RESPONSE_TIMEOUT, serving).await;
         }
         Ok(ending)
     }
@@ -177,7 +177,7 @@ impl PulumiServer {
 pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) -> Result<Ending, ServeError> {
     let attached = options.engine_address.is_none();
     let name = options.plugin_name.clone();
-    let server = PulumiServer::bind_for(Host::of_process(attached), options, source)?;
+    let server = PulumiServer::bind_for(Host::from_process(attached), options, source)?;
     let port = server.address()?.port();
     // The engine blocks until it reads the port, so print it first.
     let mut output = std::io::stdout().lock();
@@ -192,7 +192,7 @@ pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) ->
     let mut signals = Signals::interrupts_and_termination().map_err(ServeError::Signals)?;
     let engine_died = Arc::new(Notify::new());
     if !attached {
-        watch_standard_input(Arc::clone(&engine_died));
+        watch_stdin(Arc::clone(&engine_died));
     }
     server
         .run(async {
@@ -205,7 +205,7 @@ pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) ->
 }
 
 /// Signals when stdin closes. The engine never writes to it and holds it open until it exits.
-fn watch_standard_input(ended: Arc<Notify>) {
+fn watch_stdin(ended: Arc<Notify>) {
     // The read cannot be cancelled, so a separate thread keeps it from blocking runtime shutdown.
     let watch = move || {
         let mut input = std::io::stdin().lock();

@@ -67,9 +67,9 @@ impl ProviderAddress {
             _ => return Err(fault("expected [HOSTNAME/][NAMESPACE/]TYPE".to_owned())),
         };
         Ok(Self {
-            hostname: normal_hostname(hostname).map_err(fault)?,
-            namespace: normal_part(namespace, "namespace").map_err(fault)?,
-            provider_type: normal_type(provider_type).map_err(fault)?,
+            hostname: normalize_hostname(hostname).map_err(fault)?,
+            namespace: normalize_part(namespace, "namespace").map_err(fault)?,
+            provider_type: normalize_type(provider_type).map_err(fault)?,
         })
     }
 
@@ -88,8 +88,8 @@ impl fmt::Display for ProviderAddress {
     }
 }
 
-fn normal_type(given: &str) -> Result<String, String> {
-    let name = normal_part(given, "type")?;
+fn normalize_type(given: &str) -> Result<String, String> {
+    let name = normalize_part(given, "type")?;
     for prefix in REPOSITORY_PREFIXES {
         if let Some(rest) = name.strip_prefix(prefix).filter(|rest| !rest.is_empty()) {
             return Err(format!("{given:?} is a repository name, not a provider type\nhint: use the type {rest:?}"));
@@ -102,7 +102,7 @@ fn normal_type(given: &str) -> Result<String, String> {
 }
 
 /// A namespace or type: a single label of letters, digits and dashes.
-pub(crate) fn normal_part(given: &str, what: &str) -> Result<String, String> {
+pub(crate) fn normalize_part(given: &str, what: &str) -> Result<String, String> {
     let reason = |reason: &str| format!("the {what} {given:?} {reason}");
     if given.is_empty() {
         return Err(format!("the {what} is empty"));
@@ -125,7 +125,7 @@ pub(crate) fn normal_part(given: &str, what: &str) -> Result<String, String> {
 }
 
 /// Normalizes a hostname with IDNA and removes the default port.
-pub(crate) fn normal_hostname(given: &str) -> Result<String, String> {
+pub(crate) fn normalize_hostname(given: &str) -> Result<String, String> {
     let reason = |reason: &str| format!("the hostname {:?} {reason}", redact_url(given));
     if given.is_empty() {
         return Err("the hostname is empty".to_owned());

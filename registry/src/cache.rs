@@ -40,12 +40,12 @@ use fallback::{Fallback, record_name};
 pub(crate) use lock::Lock;
 pub(crate) use record::Record;
 use record::State;
-pub(crate) use unpack::{Unpacker, sum_of};
+pub(crate) use unpack::{Unpacker, hash_file};
 
 /// The Go bridge's variable for the cache folder.
 pub const CACHE_VARIABLE: &str = "PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR";
 
-const CHECKED: &str = ".checked";
+const CHECKED_FOLDER: &str = ".checked";
 
 /// The folder of installed providers.
 #[derive(Clone, Debug)]
@@ -66,18 +66,18 @@ pub(crate) struct Entry {
 
 /// The state of an entry.
 #[derive(Debug)]
-pub(crate) enum Found {
+pub(crate) enum EntryState {
     /// The provider is installed and matches its record.
-    Good(Record),
+    Valid(Record),
     /// The provider or its record is missing.
-    Nothing,
+    Missing,
     /// The provider differs from its record. The string describes the difference.
     Changed(String),
 }
 
 impl Cache {
     /// Opens the user's cache. The first installation creates it.
-    pub(crate) fn of(environment: &Environment, platform: Platform) -> Result<Self, InstallError> {
+    pub(crate) fn from_environment(environment: &Environment, platform: Platform) -> Result<Self, InstallError> {
         let pulumi_home = || environment.folder("PULUMI_HOME").or_else(|| Some(environment.home()?.join(".pulumi")));
         let root = environment.folder(CACHE_VARIABLE).or_else(|| Some(pulumi_home()?.join("dynamic_tf_plugins")));
         Ok(Self { root: root.ok_or(InstallError::NoFolder)?, platform, fallback: Fallback::default() })
@@ -109,25 +109,25 @@ impl Cache {
 
     pub(crate) fn mark_for_other_platform(&self, requirement: &Requirement) {
         // If this fails, the next run repeats the check.
-        let _ =
-            fs::create_dir_all(self.root.join(CHECKED)).and_then(|()| fs::write(self.platform_marker(requirement), ""));
+        let _ = fs::create_dir_all(self.root.join(CHECKED_FOLDER))
+            .and_then(|()| fs::write(self.platform_marker(requirement), ""));
     }
 
     fn platform_marker(&self, Requirement { address, constraint, recorded, .. }: &Requirement) -> PathBuf {
         let hashes: Vec<_> = recorded.iter().map(ToString::to_string).collect();
         let key = format!("{address} {constraint} {} {}", self.platform, hashes.join(" "));
-        self.root.join(CHECKED).join(format!("{}.other-platform", Sum::of(key.as_bytes())))
+        self.root.join(CHECKED_FOLDER).join(format!("{}.other-platform", Sum::of(key.as_bytes())))
     }
 
     /// Hashes an external folder, which may change at any time.
-    pub(crate) fn hash_of_foreign(&self, folder: &Path) -> Result<PackageHash, InstallError> {
-        let kept = self.root.join(CHECKED).join(record_name(folder));
+    pub(crate) fn hash_external_folder(&self, folder: &Path) -> Result<PackageHash, InstallError> {
+        let kept = self.root.join(CHECKED_FOLDER).join(record_name(folder));
         let known = Record::read(&kept).unwrap_or_default();
-        let (record, is_new) = known.updated(folder, &self.fallback.read(&kept))?;
+        let (record, is_new) = known.refresh(folder, &self.fallback.read(&kept))?;
         if is_new {
             self.fallback.write(&kept, &record);
         }
-        Ok(record.hash_of_files())
+        Ok(record.content_hash())
     }
 }
 
@@ -135,7 +135,7 @@ impl PackageHash {
     /// Computes the `h1:` hash of an unpacked package.
     pub fn of_folder(folder: &Path) -> Result<Self, InstallError> {
         let empty = Record::default();
-        Ok(empty.updated(folder, &empty)?.0.hash_of_files())
+        Ok(empty.refresh(folder, &empty)?.0.content_hash())
     }
 }
 
@@ -160,25 +160,25 @@ impl Entry {
     }
 
     /// Verifies the provider against its record.
-    pub(crate) fn check(&self) -> Result<Found, InstallError> {
+    pub(crate) fn check(&self) -> Result<EntryState, InstallError> {
         let folder = self.folder();
         let Some(record) = Record::read(&self.record_path()).filter(|_| folder.is_dir()) else {
-            return Ok(Found::Nothing);
+            return Ok(EntryState::Missing);
         };
         let state = match record.compare(&folder, &self.fallback.read(&self.record_path())) {
             // Another process is replacing it right now.
             Err(InstallError::Io { error, .. }) if error.kind() == io::ErrorKind::NotFound => {
-                return Ok(Found::Nothing);
+                return Ok(EntryState::Missing);
             }
             state => state?,
         };
         Ok(match state {
-            State::Same => Found::Good(record),
+            State::Unchanged => EntryState::Valid(record),
             State::MetadataChanged(newer) => {
                 self.fallback.write(&self.record_path(), &newer);
-                Found::Good(newer)
+                EntryState::Valid(newer)
             }
-            State::Changed(how) => Found::Changed(how),
+            State::Changed(how) => EntryState::Changed(how),
         })
     }
 
@@ -209,12 +209,12 @@ impl Entry {
         staging: &Path,
         unpacker: &Unpacker<'_>,
     ) -> Result<Record, InstallError> {
-        let folder = unpacked(staging);
-        Record::of(unpacker.read(archive, Some(&folder))?, &folder)
+        let folder = unpacked_path(staging);
+        Record::from_contents(unpacker.read(archive, Some(&folder))?, &folder)
     }
 
     /// Moves the staged files into place. A provider is never visible with another installation's record.
-    pub(crate) fn put(&self, staging: &Path, record: &Record, _lock: &Lock) -> Result<(), InstallError> {
+    pub(crate) fn commit(&self, staging: &Path, record: &Record, _lock: &Lock) -> Result<(), InstallError> {
         let (place, record_path) = (self.folder(), self.record_path());
         let new_record = staging.join("record.json");
         record.write(&new_record).map_err(InstallError::io(&new_record))?;
@@ -228,12 +228,12 @@ impl Entry {
             // A running provider keeps its open files.
             fs::rename(&place, staging.join("replaced")).map_err(InstallError::io(&place))?;
         }
-        fs::rename(unpacked(staging), &place).map_err(InstallError::io(&place))?;
+        fs::rename(unpacked_path(staging), &place).map_err(InstallError::io(&place))?;
         fs::rename(new_record, &record_path).map_err(InstallError::io(&record_path))
     }
 }
 
 /// The location of the unpacked files in a staging folder.
-pub(crate) fn unpacked(staging: &Path) -> PathBuf {
+pub(crate) fn unpacked_path(staging: &Path) -> PathBuf {
     staging.join("unpacked")
 }

@@ -20,12 +20,12 @@ use std::time::Duration;
 use denobridge_process::user_file;
 
 pub(crate) use credentials::{Token, Tokens, token_variable};
-pub(crate) use installation::{DevOverrides, Installation, Method, Place};
+pub(crate) use installation::{DevOverrides, Installation, Method, MethodKind};
 pub(crate) use locate::implied_mirrors;
 pub(crate) use oci::{OciCredentials, OciLogin, Repository};
 pub use provider_search::ProviderSearch;
 
-use crate::address::normal_hostname;
+use crate::address::normalize_hostname;
 use crate::environment::Environment;
 use crate::limits::Limits;
 use document::Body;
@@ -89,10 +89,10 @@ impl CliConfiguration {
     ///
     /// # Errors
     /// Fails if the credentials helper fails.
-    pub(crate) async fn token_of(&self, host: &str) -> Result<Option<Token>, ConfigurationError> {
-        match (self.tokens.of_host(host), &self.helper) {
+    pub(crate) async fn token_for(&self, host: &str) -> Result<Option<Token>, ConfigurationError> {
+        match (self.tokens.for_host(host), &self.helper) {
             (Some(token), _) => Ok(Some(token.clone())),
-            (None, Some(helper)) => helper.token_of(host, self.limits.request_timeout).await,
+            (None, Some(helper)) => helper.token_for(host, self.limits.request_timeout).await,
             (None, None) => Ok(None),
         }
     }
@@ -121,7 +121,7 @@ impl CliConfiguration {
             self.installation = Some(installation);
             self.dev_overrides = dev_overrides;
         }
-        if let (None, Some(folder)) = (&self.plugin_cache, body.text("plugin_cache_dir")?) {
+        if let (None, Some(folder)) = (&self.plugin_cache, body.string("plugin_cache_dir")?) {
             self.plugin_cache = Some(environment.resolve(environment.expand(folder)));
         }
         self.tokens.add_file(body, file)?;
@@ -133,11 +133,11 @@ impl CliConfiguration {
                 self.limits.request_timeout = Duration::from_secs(u64::from(seconds));
             }
         }
-        for (name, block) in body.labelled("credentials_helper") {
+        for (name, block) in body.labelled_blocks("credentials_helper") {
             if self.helper.is_some() {
                 return Err("duplicate `credentials_helper` block".to_owned());
             }
-            match Helper::find(name, block.texts("args")?, file, environment) {
+            match Helper::find(name, block.strings("args")?, file, environment) {
                 Ok(helper) => self.helper = Some(helper),
                 Err(missing) => self.warnings.push(missing),
             }
@@ -146,11 +146,11 @@ impl CliConfiguration {
     }
 
     fn add_hosts(&mut self, body: &Body) -> Result<(), String> {
-        for (host, block) in body.labelled("host") {
-            let host = normal_hostname(host).map_err(|reason| format!("invalid `host` block: {reason}"))?;
+        for (host, block) in body.labelled_blocks("host") {
+            let host = normalize_hostname(host).map_err(|reason| format!("invalid `host` block: {reason}"))?;
             let mut registry = None;
             for services in block.blocks("services") {
-                registry = services.text(crate::source::PROVIDERS_SERVICE)?.map(str::to_owned).or(registry);
+                registry = services.string(crate::source::PROVIDERS_SERVICE)?.map(str::to_owned).or(registry);
             }
             self.registries.insert(host, registry);
         }
@@ -212,14 +212,14 @@ mod tests {
         assert_eq!(configuration.registries["off.example"], None);
         assert_eq!(configuration.limits.request_timeout, Duration::from_secs(3));
         assert_eq!(configuration.installation.unwrap().methods.len(), 1);
-        assert!(configuration.tokens.of_host("a.example").is_some());
+        assert!(configuration.tokens.for_host("a.example").is_some());
         assert!(configuration.warnings[0].starts_with("ignoring the credentials_helper \"vault\""));
         let named = load(&files, &[("TF_CLI_CONFIG_FILE", "gone"), ("TF_PLUGIN_CACHE_DIR", "/c")]).unwrap();
-        assert!(named.tokens.of_host("a.example").is_none(), "a named file is the only one");
+        assert!(named.tokens.for_host("a.example").is_none(), "a named file is the only one");
         assert_eq!(named.plugin_cache.unwrap(), Path::new("/c"));
         assert_eq!(named.warnings.len(), 1);
         let environment = Environment::new([(REQUEST_TIMEOUT.to_owned(), "7".to_owned())], ".");
-        let limits = configuration.limits.overridden_by(&environment).unwrap();
+        let limits = configuration.limits.with_overrides(&environment).unwrap();
         assert_eq!(limits.request_timeout, Duration::from_secs(7));
     }
 

@@ -84,7 +84,7 @@ impl VersionConstraint {
     /// Whether a version is in the set.
     #[must_use]
     pub fn allows(&self, version: &Version) -> bool {
-        let named = |term: &Term| term.operator == Operator::Equal && same(&term.version, version);
+        let named = |term: &Term| term.operator == Operator::Equal && is_same_version(&term.version, version);
         let released = version.pre.is_empty() || self.terms.iter().any(named);
         released && self.terms.iter().all(|term| term.allows(version))
     }
@@ -108,14 +108,14 @@ impl fmt::Display for VersionConstraint {
             let operator =
                 OPERATORS.iter().find(|(_, operator)| *operator == term.operator).map_or("", |(sign, _)| sign);
             let separator = if index == 0 { "" } else { ", " };
-            write!(f, "{separator}{operator} {}", term.as_written())?;
+            write!(f, "{separator}{operator} {}", term.format_version())?;
         }
         Ok(())
     }
 }
 
 /// Compares versions, ignoring build metadata.
-fn same(one: &Version, other: &Version) -> bool {
+fn is_same_version(one: &Version, other: &Version) -> bool {
     one.cmp_precedence(other).is_eq()
 }
 
@@ -136,12 +136,12 @@ impl Term {
             Operator::GreaterOrEqual => order.is_ge(),
             Operator::Less => order.is_lt(),
             Operator::LessOrEqual => order.is_le(),
-            Operator::Pessimistic => order.is_ge() && version.cmp_precedence(&self.end()).is_lt(),
+            Operator::Pessimistic => order.is_ge() && version.cmp_precedence(&self.upper_bound()).is_lt(),
         }
     }
 
     /// Only the numbers that were written: `~> 1.2` allows more than `~> 1.2.0`.
-    fn as_written(&self) -> String {
+    fn format_version(&self) -> String {
         let Version { major, minor, pre, .. } = &self.version;
         let label = if pre.is_empty() { String::new() } else { format!("-{pre}") };
         match self.written {
@@ -152,7 +152,7 @@ impl Term {
     }
 
     /// The first version that `~>` no longer allows.
-    fn end(&self) -> Version {
+    fn upper_bound(&self) -> Version {
         let Version { major, minor, .. } = self.version;
         if self.written == 3 {
             Version::new(major, minor.saturating_add(1), 0)
@@ -170,7 +170,7 @@ fn parse_version(text: &str) -> Result<(Version, usize), String> {
     if text.starts_with(['v', 'V']) {
         return Err("a \"v\" prefix should not be used when specifying versions".to_owned());
     }
-    crate::version::with_precision(text).map_err(|error| format!("invalid version {text:?}: {error}"))
+    crate::version::parse_with_precision(text).map_err(|error| format!("invalid version {text:?}: {error}"))
 }
 
 #[cfg(test)]
@@ -192,7 +192,7 @@ mod tests {
         }
     }
 
-    fn allowed(constraint: &str, versions: &[&str]) -> Vec<String> {
+    fn allowed_versions(constraint: &str, versions: &[&str]) -> Vec<String> {
         let constraint = VersionConstraint::parse(constraint).unwrap();
         let versions = versions.iter().map(|text| Version::parse(text).unwrap());
         versions.filter(|version| constraint.allows(version)).map(|version| version.to_string()).collect()
@@ -215,17 +215,17 @@ mod tests {
             ("~> 1", &["1.0.0", "1.2.0", "1.2.3", "1.3.0"]),
             (">= 1.2, != 1.2.3 ,< 2", &["1.2.0", "1.3.0"]),
         ] {
-            assert_eq!(allowed(constraint, &versions), expected, "{constraint}");
+            assert_eq!(allowed_versions(constraint, &versions), expected, "{constraint}");
         }
-        assert_eq!(allowed("<4.0.5,>4.0.3", &["4.0.3", "4.0.4", "4.0.5"]), ["4.0.4"]);
+        assert_eq!(allowed_versions("<4.0.5,>4.0.3", &["4.0.3", "4.0.4", "4.0.5"]), ["4.0.4"]);
     }
 
     #[test]
     fn pre_release_requires_exact_match() {
         let versions = ["1.0.0-beta1", "1.0.0", "1.1.0-rc1"];
-        assert_eq!(allowed(">= 0.9", &versions), ["1.0.0"]);
-        assert_eq!(allowed(">= 1.0.0-beta1", &versions), ["1.0.0"]);
-        assert_eq!(allowed("1.1.0-rc1", &versions), ["1.1.0-rc1"]);
+        assert_eq!(allowed_versions(">= 0.9", &versions), ["1.0.0"]);
+        assert_eq!(allowed_versions(">= 1.0.0-beta1", &versions), ["1.0.0"]);
+        assert_eq!(allowed_versions("1.1.0-rc1", &versions), ["1.1.0-rc1"]);
         let any = VersionConstraint::default();
         let versions = versions.map(|text| Version::parse(text).unwrap());
         assert_eq!(any.newest(&versions).unwrap().to_string(), "1.0.0");
@@ -233,7 +233,7 @@ mod tests {
 
     #[test]
     fn ignores_build_metadata() {
-        assert_eq!(allowed("1.0.0", &["1.0.0+linux"]), ["1.0.0+linux"]);
+        assert_eq!(allowed_versions("1.0.0", &["1.0.0+linux"]), ["1.0.0+linux"]);
     }
 
     #[test]

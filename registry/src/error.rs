@@ -81,7 +81,7 @@ pub enum InstallError {
         file: String,
     },
     /// No version matches the constraint.
-    #[error("could not find {}: {}", wanted(address, constraint), newest_of(asked, newest.as_ref(), pre_release.as_ref()))]
+    #[error("could not find {}: {}", describe_requirement(address, constraint), describe_latest(asked, newest.as_ref(), pre_release.as_ref()))]
     NoVersion {
         /// The provider.
         address: ProviderAddress,
@@ -121,7 +121,7 @@ pub enum InstallError {
         closest: Option<Version>,
     },
     /// The provider is not installed, and network access is disabled.
-    #[error("could not find {} locally, and network access is disabled", wanted(address, constraint))]
+    #[error("could not find {} locally, and network access is disabled", describe_requirement(address, constraint))]
     Offline {
         /// The provider.
         address: ProviderAddress,
@@ -144,8 +144,8 @@ pub enum InstallError {
     #[error(
         "{address} {version} from {place} does not match the recorded checksums: found {}, expected one of \
                  {}",
-        list(found),
-        list(recorded)
+        format_hashes(found),
+        format_hashes(recorded)
     )]
     NotAsRecorded {
         /// The provider.
@@ -213,13 +213,13 @@ pub enum InstallError {
     },
 }
 
-fn list(hashes: &[PackageHash]) -> String {
+fn format_hashes(hashes: &[PackageHash]) -> String {
     let texts: Vec<_> = hashes.iter().map(ToString::to_string).collect();
     texts.join(", ")
 }
 
 /// Describes the requested versions.
-fn wanted(address: &ProviderAddress, constraint: &VersionConstraint) -> String {
+fn describe_requirement(address: &ProviderAddress, constraint: &VersionConstraint) -> String {
     match constraint.exact() {
         Some(version) => format!("{address} {version}"),
         None if constraint.is_any() => format!("a stable version of {address}"),
@@ -227,7 +227,7 @@ fn wanted(address: &ProviderAddress, constraint: &VersionConstraint) -> String {
     }
 }
 
-fn newest_of(asked: &[String], newest: Option<&Version>, pre_release: Option<&Version>) -> String {
+fn describe_latest(asked: &[String], newest: Option<&Version>, pre_release: Option<&Version>) -> String {
     let places = asked.join(" and ");
     match (newest, pre_release) {
         (Some(newest), _) => format!("the latest version in {places} is {newest}"),

@@ -14,7 +14,7 @@ pub const EXECUTABLE_PREFIX: &str = "terraform-provider-";
 
 /// Whether a file name is that of a provider: `terraform-provider-TYPE`, alone or followed by `_` or `.`, as in
 /// `terraform-provider-random_v3.6.3_x5` and `terraform-provider-random.exe`.
-pub(crate) fn is_named(file_name: &str, provider_type: &str) -> bool {
+pub(crate) fn is_provider_file(file_name: &str, provider_type: &str) -> bool {
     let rest = file_name.strip_prefix(EXECUTABLE_PREFIX).and_then(|name| name.strip_prefix(provider_type));
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['_', '.']))
 }
@@ -28,13 +28,13 @@ pub(crate) fn find(folder: &Path, provider_type: &str) -> Result<Option<PathBuf>
     };
     let is_provider = |path: &PathBuf| {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        is_named(name, provider_type) && path.is_file()
+        is_provider_file(name, provider_type) && path.is_file()
     };
     Ok(entries.flatten().map(|entry| entry.path()).filter(is_provider).min())
 }
 
 /// Like [`find`], but a missing executable is an error.
-pub(crate) fn required(folder: &Path, provider_type: &str, place: &str) -> Result<PathBuf, InstallError> {
+pub(crate) fn find_required(folder: &Path, provider_type: &str, place: &str) -> Result<PathBuf, InstallError> {
     let missing = || InstallError::NoExecutable {
         place: place.to_owned(),
         prefix: format!("{EXECUTABLE_PREFIX}{provider_type}"),
@@ -56,10 +56,10 @@ pub struct LocalProvider {
 /// Whether the last component of `given` starts with `terraform-provider-`. Does not access the file system.
 #[must_use]
 pub fn is_local_path(given: &str) -> bool {
-    last_part(given).starts_with(EXECUTABLE_PREFIX)
+    last_component(given).starts_with(EXECUTABLE_PREFIX)
 }
 
-fn last_part(given: &str) -> &str {
+fn last_component(given: &str) -> &str {
     given.trim_end_matches(['/', '\\']).rsplit(['/', '\\']).next().unwrap_or(given)
 }
 
@@ -79,7 +79,7 @@ impl LocalProvider {
     /// Fails if the file does not exist or is not executable.
     pub fn find(given: &str, environment: &Environment) -> Result<Self, InstallError> {
         let fault = |reason: String| InstallError::LocalPath { given: given.to_owned(), reason };
-        let file_name = last_part(given);
+        let file_name = last_component(given);
         let name = file_name.strip_suffix(".exe").unwrap_or(file_name).strip_prefix(EXECUTABLE_PREFIX);
         let Some(name) = name.filter(|name| !name.is_empty()) else {
             return Err(fault(format!("the file name must start with {EXECUTABLE_PREFIX:?}")));
@@ -156,7 +156,7 @@ mod tests {
             ("terraform-provider-", false),
             ("x", false),
         ] {
-            assert_eq!(is_named(name, "x"), fits, "{name}");
+            assert_eq!(is_provider_file(name, "x"), fits, "{name}");
         }
         for (given, is_path) in [
             ("./terraform-provider-x", true),

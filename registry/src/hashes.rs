@@ -74,11 +74,11 @@ impl PackageHash {
     #[must_use]
     pub fn of_files<'a>(files: impl IntoIterator<Item = (&'a str, Sum)>) -> Self {
         let sorted: BTreeMap<&str, Sum> = files.into_iter().collect();
-        Self::of_entries(sorted.into_iter().map(|(name, sum)| (name.as_bytes(), sum)))
+        Self::from_entries(sorted.into_iter().map(|(name, sum)| (name.as_bytes(), sum)))
     }
 
     /// Computes the `h1:` hash of names that may repeat and need not be UTF-8.
-    pub(crate) fn of_entries<'a>(entries: impl IntoIterator<Item = (&'a [u8], Sum)>) -> Self {
+    pub(crate) fn from_entries<'a>(entries: impl IntoIterator<Item = (&'a [u8], Sum)>) -> Self {
         let mut sorted: Vec<_> = entries.into_iter().collect();
         sorted.sort();
         let line = |(name, sum): (&[u8], Sum)| [format!("{sum}  ").as_bytes(), name, b"\n"].concat();
@@ -129,7 +129,7 @@ impl TryFrom<String> for PackageHash {
 }
 
 /// Parses the hashes that use a known scheme.
-pub(crate) fn known<'a>(texts: impl IntoIterator<Item = &'a String>) -> Vec<PackageHash> {
+pub(crate) fn parse_known<'a>(texts: impl IntoIterator<Item = &'a String>) -> Vec<PackageHash> {
     texts.into_iter().filter_map(|text| text.parse().ok()).collect()
 }
 
@@ -138,11 +138,11 @@ mod tests {
     use super::*;
 
     /// Of no files: what OpenTofu knows as the hash of an empty package.
-    const NOTHING: &str = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
+    const EMPTY_PACKAGE_HASH: &str = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
 
     #[test]
     fn content_hash_matches_go() {
-        assert_eq!(PackageHash::of_files([]).to_string(), NOTHING);
+        assert_eq!(PackageHash::of_files([]).to_string(), EMPTY_PACKAGE_HASH);
         // printf '%s  a\n%s  b/c\n' $(printf 1 | sha256sum | cut -c-64) $(printf 2 | sha256sum | cut -c-64) | openssl sha256 -binary | base64
         let hash = PackageHash::of_files([("b/c", Sum::of(b"2")), ("a", Sum::of(b"1"))]);
         assert_eq!(hash.to_string(), "h1:SBOaa+c1SMmbah9k7hUK+zqB3aurXTM6UdWgrHYogMA=");
@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn parse_and_display_round_trip() {
         let zip = format!("zh:{}", "0a".repeat(32));
-        for text in [NOTHING, &zip] {
+        for text in [EMPTY_PACKAGE_HASH, &zip] {
             assert_eq!(text.parse::<PackageHash>().unwrap().to_string(), text);
         }
         for text in ["", "zh:", "zh:zz", "h1:AAAA", "h2:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="] {

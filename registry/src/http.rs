@@ -10,6 +10,6 @@ pub(crate) use denobridge_download::{Access, Document};
 pub(crate) use hint::hint;
 
 /// Formats a URL without its credentials and query string.
-pub(crate) fn shown(url: &reqwest::Url) -> String {
+pub(crate) fn display_url(url: &reqwest::Url) -> String {
     denobridge_core::url::redact_url(url.as_str())
 }

@@ -15,8 +15,8 @@ use std::sync::{Arc, OnceLock};
 use semver::Version;
 
 use crate::address::ProviderAddress;
-use crate::cache::{Cache, Found};
-use crate::cli_config::{CliConfiguration, ConfigurationError, Method, Place, implied_mirrors};
+use crate::cache::{Cache, EntryState};
+use crate::cli_config::{CliConfiguration, ConfigurationError, Method, MethodKind, implied_mirrors};
 use crate::constraint::VersionConstraint;
 use crate::environment::Environment;
 use crate::error::InstallError;
@@ -24,7 +24,7 @@ use crate::executable;
 use crate::hashes::PackageHash;
 use crate::http::Http;
 use crate::platform::Platform;
-use crate::source::{Content, FilesystemMirror, Listed, NetworkMirror, OciMirror, Registry, Source};
+use crate::source::{Content, FilesystemMirror, ListedVersion, NetworkMirror, OciMirror, Registry, Source};
 use crate::verification::Policy;
 
 pub use platforms::Checksums;
@@ -90,19 +90,19 @@ pub struct Installer {
 }
 
 /// The selected version, with warnings about the selection.
-struct Choice {
+struct SelectedVersion {
     version: Version,
     warnings: Vec<String>,
 }
 
 /// The state of a version in the cache.
-enum Kept {
+enum CacheLookup {
     /// The provider is installed and matches its record.
-    Good(InstalledProvider),
+    Hit(InstalledProvider),
     /// The provider differs from its record. The string describes the difference.
     Changed(String),
     /// The provider is missing or does not match the required hashes.
-    Nothing,
+    Miss,
 }
 
 impl Installer {
@@ -112,13 +112,13 @@ impl Installer {
     /// Fails if the configuration is invalid.
     pub fn from_environment(environment: &Environment) -> Result<Self, InstallError> {
         let mut configuration = CliConfiguration::load(environment)?;
-        configuration.limits = configuration.limits.overridden_by(environment)?;
+        configuration.limits = configuration.limits.with_overrides(environment)?;
         let platform = Platform::current();
         Ok(Self {
             environment: environment.clone(),
             configuration: Arc::new(configuration),
-            policy: Policy::from(environment),
-            cache: Cache::of(environment, platform.clone())?,
+            policy: Policy::from_environment(environment),
+            cache: Cache::from_environment(environment, platform.clone())?,
             platform,
             hash_only_to_verify: false,
             http: OnceLock::new(),
@@ -150,24 +150,24 @@ impl Installer {
     async fn resolve(&self, requirement: &Requirement) -> Result<InstalledProvider, InstallError> {
         let mut warnings = self.configuration.warnings.clone();
         if let Some(folder) = self.configuration.dev_overrides.get(&requirement.address) {
-            return self.overridden(requirement, folder, warnings);
+            return self.apply_dev_override(requirement, folder, warnings);
         }
         if let Some(version) = requirement.constraint.exact()
-            && let Kept::Good(installed) = self.kept(requirement, version).await?
+            && let CacheLookup::Hit(installed) = self.lookup_cached(requirement, version).await?
         {
             warnings.extend(installed.warnings.clone());
             return Ok(InstalledProvider { warnings, ..installed });
         }
         let sources = self.sources(&requirement.address)?;
-        let choice = self.choose(requirement, &sources).await?;
-        let mut installed = self.obtain(requirement, &choice.version, &sources).await?;
+        let choice = self.select_version(requirement, &sources).await?;
+        let mut installed = self.get_or_download(requirement, &choice.version, &sources).await?;
         warnings.extend(choice.warnings);
         warnings.append(&mut installed.warnings);
         Ok(InstalledProvider { warnings, ..installed })
     }
 
     /// Applies `dev_overrides`, which ignores versions and hashes.
-    fn overridden(
+    fn apply_dev_override(
         &self,
         requirement: &Requirement,
         folder: &Path,
@@ -175,7 +175,7 @@ impl Installer {
     ) -> Result<InstalledProvider, InstallError> {
         let address = &requirement.address;
         let place = format!("{} (dev_overrides)", folder.display());
-        let path = executable::required(folder, &address.provider_type, &place)?;
+        let path = executable::find_required(folder, &address.provider_type, &place)?;
         warnings.push(format!(
             "using {} from {} because of `dev_overrides` in the CLI configuration; versions and checksums are \
                  not verified",
@@ -200,7 +200,7 @@ impl Installer {
             None => return self.implied_sources(address),
         };
         let file = self.configuration.installation.as_ref().map(|it| it.file.clone()).unwrap_or_default();
-        let sources = methods.into_iter().filter(|method| method.serves(address));
+        let sources = methods.into_iter().filter(|method| method.applies_to(address));
         let sources = sources.map(|Method { place, .. }| self.source(place, address, &file));
         let sources: Vec<Source> = sources.collect::<Result<_, _>>()?;
         if sources.is_empty() {
@@ -212,24 +212,24 @@ impl Installer {
     /// The default sources: implied local mirrors, or the registry if none of them has the provider.
     fn implied_sources(&self, address: &ProviderAddress) -> Result<Vec<Source>, InstallError> {
         let mirrors = implied_mirrors(&self.environment).into_iter().map(FilesystemMirror::implied);
-        let mirrors: Vec<_> = mirrors.filter(|mirror| mirror.has(address)).map(Source::FilesystemMirror).collect();
+        let mirrors: Vec<_> = mirrors.filter(|mirror| mirror.contains(address)).map(Source::FilesystemMirror).collect();
         if !mirrors.is_empty() {
             return Ok(mirrors);
         }
-        Ok(vec![self.source(Place::Direct { download_retries: None }, address, "")?])
+        Ok(vec![self.source(MethodKind::Direct { download_retries: None }, address, "")?])
     }
 
     /// The registry that an implied mirror takes precedence over. It may still supply a package that the recorded hashes
     /// require.
     fn implied_registry(&self, address: &ProviderAddress, sources: &[Source]) -> Option<Source> {
         let is_hidden = self.configuration.installation.is_none() && !sources.iter().any(Source::is_remote);
-        is_hidden.then(|| self.source(Place::Direct { download_retries: None }, address, "").ok())?
+        is_hidden.then(|| self.source(MethodKind::Direct { download_retries: None }, address, "").ok())?
     }
 
-    fn source(&self, place: Place, address: &ProviderAddress, file: &str) -> Result<Source, InstallError> {
+    fn source(&self, place: MethodKind, address: &ProviderAddress, file: &str) -> Result<Source, InstallError> {
         let configuration = &self.configuration;
         Ok(match place {
-            Place::Direct { download_retries } => {
+            MethodKind::Direct { download_retries } => {
                 let registry = Registry::new(
                     &address.hostname,
                     self.http()?,
@@ -239,12 +239,12 @@ impl Installer {
                 );
                 Source::Registry(registry)
             }
-            Place::NetworkMirror { url, download_retries, trusts_all_hashes } => {
+            MethodKind::NetworkMirror { url, download_retries, trusts_all_hashes } => {
                 let http = self.http()?;
                 Source::NetworkMirror(NetworkMirror::new(url, http, configuration, download_retries, trusts_all_hashes))
             }
-            Place::FilesystemMirror { folder } => Source::FilesystemMirror(FilesystemMirror::configured(folder)),
-            Place::OciMirror { template } => {
+            MethodKind::FilesystemMirror { folder } => Source::FilesystemMirror(FilesystemMirror::configured(folder)),
+            MethodKind::OciMirror { template } => {
                 let invalid =
                     |reason| ConfigurationError::new(file, format!("invalid `repository_template`: {reason}"));
                 let repository = template.repository(address).map_err(invalid)?;
@@ -254,32 +254,44 @@ impl Installer {
     }
 
     /// Selects the version.
-    async fn choose(&self, requirement: &Requirement, sources: &[Source]) -> Result<Choice, InstallError> {
+    async fn select_version(
+        &self,
+        requirement: &Requirement,
+        sources: &[Source],
+    ) -> Result<SelectedVersion, InstallError> {
         if let Some(version) = requirement.constraint.exact() {
-            return Ok(Choice { version: version.clone(), warnings: Vec::new() });
+            return Ok(SelectedVersion { version: version.clone(), warnings: Vec::new() });
         }
         let asked: Vec<&Source> = sources.iter().filter(|source| requirement.may_use(source)).collect();
         let result = match asked.is_empty() {
-            true => Err(offline(requirement)),
-            false => self.newest(requirement, &asked).await,
+            true => Err(offline_error(requirement)),
+            false => self.latest_available(requirement, &asked).await,
         };
         match result {
-            Err(error) if requirement.offline || error.is_unreachable() => self.newest_here(requirement, error),
+            Err(error) if requirement.offline || error.is_unreachable() => self.latest_installed(requirement, error),
             result => result,
         }
     }
 
     /// The latest matching version in any source.
-    async fn newest(&self, requirement: &Requirement, sources: &[&Source]) -> Result<Choice, InstallError> {
-        let (listed, warnings) = list(&requirement.address, sources).await?;
+    async fn latest_available(
+        &self,
+        requirement: &Requirement,
+        sources: &[&Source],
+    ) -> Result<SelectedVersion, InstallError> {
+        let (listed, warnings) = list_versions(&requirement.address, sources).await?;
         match requirement.constraint.newest(listed.iter().map(|listed| &listed.version)) {
-            Some(version) => Ok(Choice { version: version.clone(), warnings }),
-            None => Err(no_version(requirement, sources, &listed)),
+            Some(version) => Ok(SelectedVersion { version: version.clone(), warnings }),
+            None => Err(no_version_error(requirement, sources, &listed)),
         }
     }
 
     /// Falls back to the latest installed version.
-    fn newest_here(&self, requirement: &Requirement, error: InstallError) -> Result<Choice, InstallError> {
+    fn latest_installed(
+        &self,
+        requirement: &Requirement,
+        error: InstallError,
+    ) -> Result<SelectedVersion, InstallError> {
         let address = &requirement.address;
         let mut here = self.cache.versions(address);
         let plugin_cache = self.plugin_cache().and_then(|mirror| mirror.versions_for(address, &self.platform));
@@ -290,7 +302,7 @@ impl Installer {
             "using {} {version}, the latest installed version; could not check for a newer one: {why}",
             address.for_display()
         );
-        Ok(Choice { version: version.clone(), warnings: vec![warning] })
+        Ok(SelectedVersion { version: version.clone(), warnings: vec![warning] })
     }
 
     fn plugin_cache(&self) -> Option<FilesystemMirror> {
@@ -298,23 +310,23 @@ impl Installer {
     }
 
     /// Looks up a version in the cache.
-    async fn kept(&self, requirement: &Requirement, version: &Version) -> Result<Kept, InstallError> {
+    async fn lookup_cached(&self, requirement: &Requirement, version: &Version) -> Result<CacheLookup, InstallError> {
         let entry = self.cache.entry(&requirement.address, version);
         let checked = {
             let entry = entry.clone();
-            blocking(move || entry.check()).await?
+            run_blocking(move || entry.check()).await?
         };
         Ok(match checked {
-            Found::Good(record) if is_recorded(requirement, &record.matching_hashes()) => {
-                Kept::Good(fetch::from_entry(&requirement.address, version, &entry, &record)?)
+            EntryState::Valid(record) if matches_recorded(requirement, &record.matching_hashes()) => {
+                CacheLookup::Hit(fetch::from_entry(&requirement.address, version, &entry, &record)?)
             }
-            Found::Good(_) | Found::Nothing => Kept::Nothing,
-            Found::Changed(how) => Kept::Changed(how),
+            EntryState::Valid(_) | EntryState::Missing => CacheLookup::Miss,
+            EntryState::Changed(how) => CacheLookup::Changed(how),
         })
     }
 
     /// Returns an installed version, or downloads it.
-    async fn obtain(
+    async fn get_or_download(
         &self,
         requirement: &Requirement,
         version: &Version,
@@ -322,25 +334,25 @@ impl Installer {
     ) -> Result<InstalledProvider, InstallError> {
         let address = &requirement.address;
         let mut warnings = Vec::new();
-        match self.kept(requirement, version).await? {
-            Kept::Good(installed) => return Ok(installed),
-            Kept::Changed(how) => warnings.push(format!(
+        match self.lookup_cached(requirement, version).await? {
+            CacheLookup::Hit(installed) => return Ok(installed),
+            CacheLookup::Changed(how) => warnings.push(format!(
                 "reinstalled {} {version} because the cached copy was modified: {how}",
                 address.for_display()
             )),
-            Kept::Nothing => {}
+            CacheLookup::Miss => {}
         }
-        if let Some(installed) = self.in_plugin_cache(requirement, version).await {
+        if let Some(installed) = self.find_in_plugin_cache(requirement, version).await {
             return Ok(installed);
         }
         if !requirement.recorded.is_empty()
-            && let Some(installed) = self.in_go_cache(requirement, version).await
+            && let Some(installed) = self.find_in_go_cache(requirement, version).await
         {
             return Ok(installed);
         }
         let mut installed = match self.download(requirement, version, sources).await {
             Err(error) if error.is_unreachable() || matches!(error, InstallError::Offline { .. }) => {
-                let Some(installed) = self.in_go_cache(requirement, version).await else { return Err(error) };
+                let Some(installed) = self.find_in_go_cache(requirement, version).await else { return Err(error) };
                 warnings.push(format!(
                     "using {} {version} from the provider cache without verifying it: {error}",
                     address.for_display()
@@ -375,12 +387,12 @@ impl Installer {
             };
         }
         if asked.len() < sources.len() {
-            return Err(offline(&Requirement {
+            return Err(offline_error(&Requirement {
                 constraint: VersionConstraint::exactly(version),
                 ..requirement.clone()
             }));
         }
-        Err(self.not_there(requirement, version, &asked).await)
+        Err(self.not_found_error(requirement, version, &asked).await)
     }
 
     /// Looks for a package that matches the recorded hashes in the sources after `skipped`.
@@ -398,8 +410,8 @@ impl Installer {
                 installed.warnings.push(format!(
                     "using {} {version} from {}, because the unpacked copy in {} matches no recorded checksum",
                     requirement.address.for_display(),
-                    source.place(),
-                    skipped.place()
+                    source.location(),
+                    skipped.location()
                 ));
                 return Some(installed);
             }
@@ -408,7 +420,7 @@ impl Installer {
     }
 
     /// Looks for a copy that the Go bridge installed. A copy that fails the recorded hashes is ignored.
-    async fn in_go_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
+    async fn find_in_go_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
         let entry = self.cache.entry(&requirement.address, version);
         if !entry.is_unrecorded() {
             return None;
@@ -418,22 +430,22 @@ impl Installer {
         if matches!(lock, Err(InstallError::Locked { .. })) {
             return None;
         }
-        self.foreign_folder(requirement, version, entry.folder(), Vec::new()).await.ok()
+        self.use_external_folder(requirement, version, entry.folder(), Vec::new()).await.ok()
     }
 
     /// Looks in Terraform's plugin cache, which Terraform has verified. Entries that fail the recorded hashes are
     /// ignored.
-    async fn in_plugin_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
+    async fn find_in_plugin_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
         let package = self.plugin_cache()?.package(&requirement.address, version, &self.platform).ok()??;
         match package.content {
-            Content::Folder(folder) => self.foreign_folder(requirement, version, folder, Vec::new()).await.ok(),
+            Content::Folder(folder) => self.use_external_folder(requirement, version, folder, Vec::new()).await.ok(),
             Content::Download { .. } | Content::Archive(_) => None,
         }
     }
 
     /// Distinguishes a missing version from a missing platform.
-    async fn not_there(&self, requirement: &Requirement, version: &Version, asked: &[&Source]) -> InstallError {
-        let listed = match list(&requirement.address, asked).await {
+    async fn not_found_error(&self, requirement: &Requirement, version: &Version, asked: &[&Source]) -> InstallError {
+        let listed = match list_versions(&requirement.address, asked).await {
             Ok((listed, _)) => listed,
             Err(error) => return error,
         };
@@ -442,58 +454,61 @@ impl Installer {
                 address: requirement.address.clone(),
                 version: version.clone(),
                 platform: self.platform.clone(),
-                asked: places(asked),
+                asked: source_locations(asked),
                 available: listed.platforms.clone(),
             },
-            None => no_version(requirement, asked, &listed),
+            None => no_version_error(requirement, asked, &listed),
         }
     }
 }
 
 /// Lists the versions of all sources.
-async fn list(address: &ProviderAddress, sources: &[&Source]) -> Result<(Vec<Listed>, Vec<String>), InstallError> {
+async fn list_versions(
+    address: &ProviderAddress,
+    sources: &[&Source],
+) -> Result<(Vec<ListedVersion>, Vec<String>), InstallError> {
     let (mut listed, mut warnings, mut is_known) = (Vec::new(), Vec::new(), false);
     for source in sources {
         if let Some(mut versions) = source.versions(address).await? {
             is_known = true;
             listed.append(&mut versions.listed);
-            let from = source.place();
+            let from = source.location();
             warnings.extend(versions.warnings.into_iter().map(|warning| format!("warning from {from}: {warning}")));
         }
     }
     if is_known {
         return Ok((listed, warnings));
     }
-    Err(InstallError::UnknownProvider { address: address.clone(), asked: places(sources) })
+    Err(InstallError::UnknownProvider { address: address.clone(), asked: source_locations(sources) })
 }
 
-fn places(sources: &[&Source]) -> Vec<String> {
-    sources.iter().map(|source| source.place()).collect()
+fn source_locations(sources: &[&Source]) -> Vec<String> {
+    sources.iter().map(|source| source.location()).collect()
 }
 
-fn no_version(requirement: &Requirement, asked: &[&Source], listed: &[Listed]) -> InstallError {
+fn no_version_error(requirement: &Requirement, asked: &[&Source], listed: &[ListedVersion]) -> InstallError {
     let (released, unreleased): (Vec<_>, Vec<_>) =
         listed.iter().map(|listed| listed.version.clone()).partition(|version| version.pre.is_empty());
     InstallError::NoVersion {
         address: requirement.address.clone(),
         constraint: requirement.constraint.clone(),
-        asked: places(asked),
+        asked: source_locations(asked),
         newest: released.into_iter().max(),
         pre_release: unreleased.into_iter().max(),
     }
 }
 
-fn offline(requirement: &Requirement) -> InstallError {
+fn offline_error(requirement: &Requirement) -> InstallError {
     InstallError::Offline { address: requirement.address.clone(), constraint: requirement.constraint.clone() }
 }
 
 /// Whether any hash matches the recorded ones, or none are recorded.
-fn is_recorded(requirement: &Requirement, hashes: &[PackageHash]) -> bool {
+fn matches_recorded(requirement: &Requirement, hashes: &[PackageHash]) -> bool {
     requirement.recorded.is_empty() || requirement.recorded.iter().any(|recorded| hashes.contains(recorded))
 }
 
 /// Runs file operations on a blocking thread.
-async fn blocking<T: Send + 'static>(
+async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, InstallError> + Send + 'static,
 ) -> Result<T, InstallError> {
     let outcome = tokio::task::spawn_blocking(work).await;

@@ -19,9 +19,9 @@ pub const LOCK_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_LOCK_TIMEOUT";
 pub const PACKAGE_BYTES: &str = "DENOBRIDGE_PROVIDER_MAX_BYTES";
 
 /// The size limit for version and checksum lists. The largest known list is 200 KiB.
-pub(crate) const DOCUMENT_BYTES: u64 = 16 << 20;
+pub(crate) const MAX_DOCUMENT_BYTES: u64 = 16 << 20;
 /// How many files an archive may have; the largest known provider has five.
-pub(crate) const PACKAGE_FILES: usize = 10_000;
+pub(crate) const MAX_PACKAGE_FILES: usize = 10_000;
 
 /// The limits that a user can set.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,28 +59,28 @@ impl Default for Limits {
 impl Limits {
     /// Applies environment variables. An invalid `DENOBRIDGE_*` value is an error; OpenTofu's are ignored, as in
     /// OpenTofu.
-    pub(crate) fn overridden_by(mut self, environment: &Environment) -> Result<Self, InstallError> {
-        if let Some(seconds) = theirs(environment, REQUEST_TIMEOUT) {
+    pub(crate) fn with_overrides(mut self, environment: &Environment) -> Result<Self, InstallError> {
+        if let Some(seconds) = opentofu_setting(environment, REQUEST_TIMEOUT) {
             self.request_timeout = Duration::from_secs(u64::from(seconds));
         }
-        self.request_retries = theirs(environment, REQUEST_RETRIES).unwrap_or(self.request_retries);
-        self.download_retries = theirs(environment, DOWNLOAD_RETRIES).unwrap_or(self.download_retries);
-        if let Some(seconds) = ours(environment, DOWNLOAD_TIMEOUT)? {
+        self.request_retries = opentofu_setting(environment, REQUEST_RETRIES).unwrap_or(self.request_retries);
+        self.download_retries = opentofu_setting(environment, DOWNLOAD_RETRIES).unwrap_or(self.download_retries);
+        if let Some(seconds) = denobridge_setting(environment, DOWNLOAD_TIMEOUT)? {
             self.download_timeout = Duration::from_secs(seconds);
         }
-        if let Some(seconds) = ours(environment, LOCK_TIMEOUT)? {
+        if let Some(seconds) = denobridge_setting(environment, LOCK_TIMEOUT)? {
             self.lock_timeout = Duration::from_secs(seconds);
         }
-        self.package_bytes = ours(environment, PACKAGE_BYTES)?.unwrap_or(self.package_bytes);
+        self.package_bytes = denobridge_setting(environment, PACKAGE_BYTES)?.unwrap_or(self.package_bytes);
         Ok(self)
     }
 }
 
-fn theirs(environment: &Environment, name: &str) -> Option<u32> {
+fn opentofu_setting(environment: &Environment, name: &str) -> Option<u32> {
     environment.variable(name)?.parse().ok().filter(|number| *number > 0)
 }
 
-fn ours(environment: &Environment, name: &'static str) -> Result<Option<u64>, InstallError> {
+fn denobridge_setting(environment: &Environment, name: &'static str) -> Result<Option<u64>, InstallError> {
     let Some(value) = environment.variable(name) else { return Ok(None) };
     match value.parse() {
         Ok(number) if number > 0 => Ok(Some(number)),
@@ -92,14 +92,14 @@ fn ours(environment: &Environment, name: &'static str) -> Result<Option<u64>, In
 mod tests {
     use super::*;
 
-    fn from(variables: &[(&str, &str)]) -> Result<Limits, InstallError> {
+    fn limits_from(variables: &[(&str, &str)]) -> Result<Limits, InstallError> {
         let owned = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        Limits::default().overridden_by(&Environment::new(owned, "."))
+        Limits::default().with_overrides(&Environment::new(owned, "."))
     }
 
     #[test]
     fn reads_environment_overrides() {
-        let limits = from(&[(REQUEST_TIMEOUT, "3"), (DOWNLOAD_RETRIES, "7"), (PACKAGE_BYTES, "1024")]).unwrap();
+        let limits = limits_from(&[(REQUEST_TIMEOUT, "3"), (DOWNLOAD_RETRIES, "7"), (PACKAGE_BYTES, "1024")]).unwrap();
         assert_eq!(limits.request_timeout, Duration::from_secs(3));
         assert_eq!(limits.download_retries, 7);
         assert_eq!(limits.package_bytes, 1024);
@@ -108,8 +108,8 @@ mod tests {
 
     #[test]
     fn rejects_only_invalid_denobridge_variables() {
-        assert_eq!(from(&[(REQUEST_TIMEOUT, "10s"), (REQUEST_RETRIES, "-1")]).unwrap(), Limits::default());
-        let error = from(&[(LOCK_TIMEOUT, "0")]).unwrap_err().to_string();
+        assert_eq!(limits_from(&[(REQUEST_TIMEOUT, "10s"), (REQUEST_RETRIES, "-1")]).unwrap(), Limits::default());
+        let error = limits_from(&[(LOCK_TIMEOUT, "0")]).unwrap_err().to_string();
         assert_eq!(error, "invalid value \"0\" for DENOBRIDGE_PROVIDER_LOCK_TIMEOUT: expected a positive integer");
     }
 }

@@ -85,7 +85,7 @@ pub(crate) fn check(
             }
         }
     }
-    let ids = || keys.iter().map(|key| shown(&key.primary_key)).collect();
+    let ids = || keys.iter().map(|key| format_key_id(&key.primary_key)).collect();
     Ok(expired.unwrap_or_else(|| Outcome::OtherSigner(ids())))
 }
 
@@ -105,7 +105,7 @@ fn signatures(bytes: &[u8]) -> Result<Vec<Signature>, KeyError> {
 }
 
 /// Formats a key ID.
-fn shown(key: &impl pgp::types::KeyDetails) -> String {
+fn format_key_id(key: &impl pgp::types::KeyDetails) -> String {
     key.legacy_key_id().to_string().to_uppercase()
 }
 
@@ -117,10 +117,10 @@ enum Signer<'k> {
 
 impl<'k> Signer<'k> {
     fn find(key: &'k SignedPublicKey, signature: &Signature) -> Option<Self> {
-        if is_named(signature, &key.primary_key) {
+        if is_issuer(signature, &key.primary_key) {
             return Some(Self::Primary(key));
         }
-        let subkey = key.public_subkeys.iter().find(|subkey| is_named(signature, &subkey.key));
+        let subkey = key.public_subkeys.iter().find(|subkey| is_issuer(signature, &subkey.key));
         subkey.map(|subkey| Self::Subkey(key, subkey))
     }
 
@@ -142,12 +142,12 @@ impl<'k> Signer<'k> {
         }
         match self {
             Self::Primary(key) => {
-                made_by(&key.primary_key, document, signature)?;
+                verify_with_key(&key.primary_key, document, signature)?;
                 let expiry = primary_key_expiry(key, true)?;
                 Ok(outcome(&key.primary_key, expiry, signature, now))
             }
             Self::Subkey(key, subkey) => {
-                made_by(&subkey.key, document, signature)?;
+                verify_with_key(&subkey.key, document, signature)?;
                 let expiry = [primary_key_expiry(key, false)?, subkey_expiry(key, subkey)?];
                 Ok(outcome(&subkey.key, expiry.into_iter().flatten().min(), signature, now))
             }
@@ -156,21 +156,21 @@ impl<'k> Signer<'k> {
 }
 
 /// Whether the key is the signature's issuer. A signature without an issuer matches any key.
-fn is_named(signature: &Signature, key: &impl pgp::types::KeyDetails) -> bool {
+fn is_issuer(signature: &Signature, key: &impl pgp::types::KeyDetails) -> bool {
     let (ids, fingerprints) = (signature.issuer_key_id(), signature.issuer_fingerprint());
     (ids.is_empty() && fingerprints.is_empty())
         || ids.iter().any(|id| **id == key.legacy_key_id())
         || fingerprints.iter().any(|fingerprint| **fingerprint == key.fingerprint())
 }
 
-fn made_by(key: &impl VerifyingKey, document: &[u8], signature: &Signature) -> Result<(), KeyError> {
-    signature.verify(key, document).map_err(|_| KeyError::Mismatch { key: shown(key) })
+fn verify_with_key(key: &impl VerifyingKey, document: &[u8], signature: &Signature) -> Result<(), KeyError> {
+    signature.verify(key, document).map_err(|_| KeyError::Mismatch { key: format_key_id(key) })
 }
 
 /// Validates a primary key against its latest self-signature, and returns its expiry.
 fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<SystemTime>, KeyError> {
     let (primary, details) = (&key.primary_key, &key.details);
-    let unfit = |why| KeyError::UnfitKey { key: shown(primary), why };
+    let unfit = |why| KeyError::UnfitKey { key: format_key_id(primary), why };
     if details.revocation_signatures.iter().any(|revocation| revocation.verify_key(primary).is_ok()) {
         return Err(unfit("was revoked"));
     }
@@ -184,12 +184,12 @@ fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<S
     if must_sign && !may_sign(last) {
         return Err(unfit("is not authorized for signing"));
     }
-    Ok(end(primary.created_at(), last.key_expiration_time()))
+    Ok(expiry_time(primary.created_at(), last.key_expiration_time()))
 }
 
 /// Validates a subkey against its latest binding signature, and returns its expiry.
 fn subkey_expiry(key: &SignedPublicKey, subkey: &SignedPublicSubKey) -> Result<Option<SystemTime>, KeyError> {
-    let unfit = |why| KeyError::UnfitKey { key: shown(&subkey.key), why };
+    let unfit = |why| KeyError::UnfitKey { key: format_key_id(&subkey.key), why };
     let said = subkey.signatures.iter();
     let said: Vec<_> = said.filter(|said| said.verify_subkey_binding(&key.primary_key, &subkey.key).is_ok()).collect();
     if said.iter().any(|said| said.typ() == Some(SignatureType::SubkeyRevocation)) {
@@ -203,7 +203,7 @@ fn subkey_expiry(key: &SignedPublicKey, subkey: &SignedPublicSubKey) -> Result<O
     if !last.key_flags().sign() || !is_confirmed {
         return Err(unfit("is not authorized for signing"));
     }
-    Ok(end(subkey.key.created_at(), last.key_expiration_time()))
+    Ok(expiry_time(subkey.key.created_at(), last.key_expiration_time()))
 }
 
 /// A primary key without flags predates them and allows every use.
@@ -213,7 +213,7 @@ fn may_sign(said: &Signature) -> bool {
 }
 
 /// The expiry time. A duration of zero means no expiry.
-fn end(start: Timestamp, lasts: Option<pgp::types::Duration>) -> Option<SystemTime> {
+fn expiry_time(start: Timestamp, lasts: Option<pgp::types::Duration>) -> Option<SystemTime> {
     let lasts = lasts.map(|lasts| u64::from(lasts.as_secs())).filter(|seconds| *seconds > 0)?;
     SystemTime::from(start).checked_add(Duration::from_secs(lasts))
 }
@@ -227,11 +227,11 @@ fn outcome(
     let is_over = |end: Option<SystemTime>| end.is_some_and(|end| end <= now);
     let made = signature.created();
     if is_over(key_expiry) {
-        Outcome::Expired(format!("the key {} has expired", shown(key)))
-    } else if made.is_some_and(|made| is_over(end(made, signature.signature_expiration_time()))) {
-        Outcome::Expired(format!("the signature from key {} has expired", shown(key)))
+        Outcome::Expired(format!("the key {} has expired", format_key_id(key)))
+    } else if made.is_some_and(|made| is_over(expiry_time(made, signature.signature_expiration_time()))) {
+        Outcome::Expired(format!("the signature from key {} has expired", format_key_id(key)))
     } else if made.is_some_and(|made| SystemTime::from(made) > now + CLOCK_SKEW) {
-        Outcome::Expired(format!("the signature from key {} is dated in the future", shown(key)))
+        Outcome::Expired(format!("the signature from key {} is dated in the future", format_key_id(key)))
     } else {
         Outcome::Valid
     }
@@ -267,7 +267,7 @@ mod tests {
 
     #[test]
     fn verification_matches_gnupg() {
-        const OTHER: &[u8] = b"another document";
+        const OTHER_DOCUMENT: &[u8] = b"another document";
         let outcomes = [
             ("a primary key", checked!("primary" by "primary")),
             ("armored", checked!("armored" by "primary")),
@@ -278,7 +278,7 @@ mod tests {
             ("a revoked key", checked!("revoked" by "revoked")),
             ("SHA-1", checked!("sha1" by "primary")),
             ("another key", checked!("primary" by "subkey")),
-            ("another document", checked!("primary" of OTHER by "primary")),
+            ("another document", checked!("primary" of OTHER_DOCUMENT by "primary")),
         ];
         let text: Vec<_> = outcomes.iter().map(|(name, outcome)| format!("{name}: {outcome}")).collect();
         insta::assert_snapshot!(text.join("\n"), @"

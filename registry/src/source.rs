@@ -33,7 +33,7 @@ pub(crate) enum Source {
 
 /// A version available from a source.
 #[derive(Clone, Debug)]
-pub(crate) struct Listed {
+pub(crate) struct ListedVersion {
     pub(crate) version: Version,
     /// Empty if unknown.
     pub(crate) protocols: Vec<String>,
@@ -44,7 +44,7 @@ pub(crate) struct Listed {
 /// The versions available from a source.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Versions {
-    pub(crate) listed: Vec<Listed>,
+    pub(crate) listed: Vec<ListedVersion>,
     /// Warnings from the source.
     pub(crate) warnings: Vec<String>,
 }
@@ -76,9 +76,9 @@ pub(crate) enum Content {
 
 impl Content {
     /// For messages.
-    pub(crate) fn place(&self) -> String {
+    pub(crate) fn location(&self) -> String {
         match self {
-            Self::Download { url, .. } => crate::http::shown(url),
+            Self::Download { url, .. } => crate::http::display_url(url),
             Self::Archive(path) | Self::Folder(path) => path.display().to_string(),
         }
     }
@@ -86,10 +86,10 @@ impl Content {
 
 impl Source {
     /// For messages.
-    pub(crate) fn place(&self) -> String {
+    pub(crate) fn location(&self) -> String {
         match self {
             Self::Registry(registry) => format!("the registry {}", registry.host()),
-            Self::NetworkMirror(mirror) => format!("the mirror {}", crate::http::shown(mirror.url())),
+            Self::NetworkMirror(mirror) => format!("the mirror {}", crate::http::display_url(mirror.url())),
             Self::FilesystemMirror(mirror) => format!("the directory {}", mirror.folder().display()),
             Self::OciMirror(mirror) => format!("the OCI repository {}", mirror.repository()),
         }
@@ -128,9 +128,9 @@ impl Source {
 
 /// Parses a JSON document.
 fn parse<'b, T: serde::Deserialize<'b>>(document: &'b crate::http::Document) -> Result<T, InstallError> {
-    serde_json::from_slice(&document.body).map_err(|error| answer(&document.url, error.to_string()))
+    serde_json::from_slice(&document.body).map_err(|error| response_error(&document.url, error.to_string()))
 }
 
-fn answer(url: &Url, reason: impl Into<String>) -> InstallError {
-    InstallError::Answer { place: crate::http::shown(url), reason: reason.into() }
+fn response_error(url: &Url, reason: impl Into<String>) -> InstallError {
+    InstallError::Answer { place: crate::http::display_url(url), reason: reason.into() }
 }

@@ -35,7 +35,7 @@ pub(crate) struct Policy {
 }
 
 impl Policy {
-    pub(crate) fn from(environment: &Environment) -> Self {
+    pub(crate) fn from_environment(environment: &Environment) -> Self {
         let enforced = |name| environment.variable(name) == Some("true");
         Self {
             unsigned_from_default_registry: !enforced(ENFORCE_VALIDATION),
@@ -51,7 +51,7 @@ impl Policy {
 }
 
 /// A registry's metadata for an archive.
-pub(crate) struct Claim<'a> {
+pub(crate) struct ArchiveMetadata<'a> {
     pub(crate) address: &'a ProviderAddress,
     /// The archive's name in the list.
     pub(crate) filename: &'a str,
@@ -67,7 +67,7 @@ pub(crate) struct Claim<'a> {
 
 /// The result of a successful verification.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Verified {
+pub(crate) struct VerifiedArchive {
     /// The hashes of the archives for all platforms, from the list.
     pub(crate) hashes: Vec<PackageHash>,
     /// Warnings for the user.
@@ -146,13 +146,17 @@ impl VerificationError {
 }
 
 /// Verifies the registry's metadata before the archive is downloaded.
-pub(crate) fn verify(claim: &Claim<'_>, policy: Policy, now: SystemTime) -> Result<Verified, VerificationError> {
+pub(crate) fn verify(
+    claim: &ArchiveMetadata<'_>,
+    policy: Policy,
+    now: SystemTime,
+) -> Result<VerifiedArchive, VerificationError> {
     check_list(claim)?;
     let warnings = check_signature(claim, policy, now)?;
-    Ok(Verified { hashes: hashes(claim.list), warnings })
+    Ok(VerifiedArchive { hashes: hashes(claim.list), warnings })
 }
 
-fn check_list(claim: &Claim<'_>) -> Result<(), VerificationError> {
+fn check_list(claim: &ArchiveMetadata<'_>) -> Result<(), VerificationError> {
     let filename = claim.filename.to_owned();
     let Some((listed, _)) = entries(claim.list).find(|(_, name)| *name == claim.filename) else {
         return Err(VerificationError::NotListed { filename });
@@ -163,7 +167,11 @@ fn check_list(claim: &Claim<'_>) -> Result<(), VerificationError> {
     Err(VerificationError::ListedDifferently { filename, listed: listed.to_owned(), announced: claim.checksum })
 }
 
-fn check_signature(claim: &Claim<'_>, policy: Policy, now: SystemTime) -> Result<Vec<String>, VerificationError> {
+fn check_signature(
+    claim: &ArchiveMetadata<'_>,
+    policy: Policy,
+    now: SystemTime,
+) -> Result<Vec<String>, VerificationError> {
     if claim.keys.is_empty() {
         return match policy.allows_unsigned(claim.address) {
             true => Ok(vec![format!(
@@ -225,23 +233,27 @@ mod tests {
     const STRICT: Policy = Policy { unsigned_from_default_registry: false, expired: false, sha1: false };
     const LENIENT: Policy = Policy { unsigned_from_default_registry: true, expired: true, sha1: false };
 
-    fn unsigned(address: &str, policy: Policy, list: &str) -> Result<Verified, String> {
+    fn verify_unsigned(address: &str, policy: Policy, list: &str) -> Result<VerifiedArchive, String> {
         let address = ProviderAddress::parse(address).unwrap();
         let checksum = Sum::of(b"archive");
         let list = list.replace("SUM", &checksum.to_string()).into_bytes();
-        let claim = Claim { address: &address, filename: "a.zip", checksum, list: &list, signature: b"", keys: &[] };
+        let claim =
+            ArchiveMetadata { address: &address, filename: "a.zip", checksum, list: &list, signature: b"", keys: &[] };
         verify(&claim, policy, SystemTime::now()).map_err(|error| error.to_string())
     }
 
     #[test]
     fn allows_unsigned_only_from_default_registry() {
         let list = "SUM  a.zip\n";
-        assert!(unsigned("a/b", LENIENT, list).unwrap().warnings[0].starts_with("a/b is not signed"));
-        assert!(unsigned("a/b", STRICT, list).is_err());
-        assert!(unsigned("other.example/a/b", LENIENT, list).is_err());
+        assert!(verify_unsigned("a/b", LENIENT, list).unwrap().warnings[0].starts_with("a/b is not signed"));
+        assert!(verify_unsigned("a/b", STRICT, list).is_err());
+        assert!(verify_unsigned("other.example/a/b", LENIENT, list).is_err());
         let switch = |value: &str| {
             let set = [(ENFORCE_VALIDATION, value), (ENFORCE_EXPIRATION, value)];
-            Policy::from(&Environment::new(set.map(|(name, value)| (name.to_owned(), value.to_owned())), "."))
+            Policy::from_environment(&Environment::new(
+                set.map(|(name, value)| (name.to_owned(), value.to_owned())),
+                ".",
+            ))
         };
         assert!(!switch("true").unsigned_from_default_registry && !switch("true").expired);
         assert!(switch("1").unsigned_from_default_registry && switch("1").expired, "as OpenTofu reads them");
@@ -251,8 +263,8 @@ mod tests {
     fn checksum_list_must_include_archive() {
         let other = "0".repeat(64);
         let list = format!("{other} *b.zip\nSUM  a.zip\n");
-        assert_eq!(unsigned("a/b", LENIENT, &list).unwrap().hashes.len(), 2);
-        let told = |list: &str| unsigned("a/b", LENIENT, list).unwrap_err();
+        assert_eq!(verify_unsigned("a/b", LENIENT, &list).unwrap().hashes.len(), 2);
+        let told = |list: &str| verify_unsigned("a/b", LENIENT, list).unwrap_err();
         assert_eq!(told("SUM  b.zip"), "the checksum file does not list a.zip");
         assert_eq!(told(""), "the checksum file does not list a.zip");
         let different = told(&format!("{other}  a.zip"));

@@ -8,11 +8,11 @@ use semver::Version;
 /// # Errors
 /// Fails if the text is not a version.
 pub fn parse_version(text: &str) -> Result<Version, semver::Error> {
-    with_precision(text).map(|(version, _)| version)
+    parse_with_precision(text).map(|(version, _)| version)
 }
 
 /// Also returns the number of components given, from 1 to 3.
-pub(crate) fn with_precision(text: &str) -> Result<(Version, usize), semver::Error> {
+pub(crate) fn parse_with_precision(text: &str) -> Result<(Version, usize), semver::Error> {
     let (numbers, labels) = text.split_at(text.find(['-', '+']).unwrap_or(text.len()));
     let normal = |part: &str| part.parse::<u64>().map_or_else(|_| part.to_owned(), |number| number.to_string());
     let mut numbers: Vec<String> = numbers.split('.').map(normal).collect();

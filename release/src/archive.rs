@@ -48,7 +48,7 @@ impl Entry {
 }
 
 /// Writes a zip.
-pub(super) fn zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
+pub(super) fn write_zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
     let mut zip = zip::ZipWriter::new(create(archive)?);
     for entry in entries {
         // A fixed timestamp, the earliest that zip supports, keeps the archive reproducible.
@@ -63,7 +63,7 @@ pub(super) fn zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
 }
 
 /// Writes a compressed tar.
-pub(super) fn tar_gz(archive: &Path, entries: &[Entry]) -> io::Result<()> {
+pub(super) fn write_tar_gz(archive: &Path, entries: &[Entry]) -> io::Result<()> {
     let mut tar = tar::Builder::new(GzEncoder::new(create(archive)?, Compression::best()));
     for entry in entries {
         let (size, content) = entry.open()?;
@@ -96,7 +96,7 @@ mod tests {
             Entry { name: "program".to_owned(), content: Content::File(path("program")), is_program: true },
             Entry { name: "a/b.ts".to_owned(), content: Content::Bytes(b"script".to_vec()), is_program: false },
         ];
-        for (make, name) in [(zip as fn(&Path, &[Entry]) -> io::Result<()>, "zip"), (tar_gz, "tar")] {
+        for (make, name) in [(write_zip as fn(&Path, &[Entry]) -> io::Result<()>, "zip"), (write_tar_gz, "tar")] {
             let written = ["1", "2"].map(|number| {
                 let archive = path(&format!("{name}{number}"));
                 make(&archive, &entries).unwrap();
@@ -105,7 +105,7 @@ mod tests {
             assert_eq!(written[0], written[1], "{name}");
         }
         let missing = Entry { content: Content::File(path("none")), ..entries[0].clone() };
-        let error = zip(&path("fails"), &[missing]).unwrap_err().to_string();
+        let error = write_zip(&path("fails"), &[missing]).unwrap_err().to_string();
         assert!(error.contains(&format!("failed to read {}", path("none").display())), "{error}");
     }
 }

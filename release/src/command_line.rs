@@ -18,7 +18,7 @@ pub(super) fn split(command: &str, backslash_escapes: bool) -> Result<Vec<String
             quote if is_quote(quote) => {
                 let follows_letter = word.as_ref().is_some_and(|word| word.ends_with(char::is_alphanumeric));
                 let is_apostrophe = |after: &str| follows_letter && after.starts_with(char::is_alphanumeric);
-                match quoted(rest, quote, backslash_escapes) {
+                match parse_quoted(rest, quote, backslash_escapes) {
                     Some((text, after)) if !is_apostrophe(after) => {
                         word.get_or_insert_default().push_str(&text);
                         characters = after.chars();
@@ -40,7 +40,7 @@ fn is_quote(character: char) -> bool {
 }
 
 /// The text up to the closing `quote`, and the text after it.
-fn quoted(text: &str, quote: char, backslash_escapes: bool) -> Option<(String, &str)> {
+fn parse_quoted(text: &str, quote: char, backslash_escapes: bool) -> Option<(String, &str)> {
     let mut content = String::new();
     let mut characters = text.chars();
     loop {

@@ -81,12 +81,12 @@ impl Packager<'_> {
         for target in self.targets {
             let file = named(&format!("{}_{}.zip", target.system, target.architecture));
             let entries = self.entries(target, &format!("terraform-provider-{name}_v{version}"), extra);
-            archive::zip(&file, &entries).map_err(writing(&file))?;
+            archive::write_zip(&file, &entries).map_err(writing(&file))?;
             files.push(file);
         }
         let manifest = serde_json::json!({ "version": 1, "metadata": { "protocol_versions": [TERRAFORM_PROTOCOL] } });
         files.push(write(named("manifest.json"), &format!("{manifest:#}\n"))?);
-        let checksums = checksums(named("SHA256SUMS"), &files)?;
+        let checksums = write_checksums(named("SHA256SUMS"), &files)?;
         let signature = signer.map(|signer| signer.sign(&checksums)).transpose()?;
         Ok(files.into_iter().chain([checksums]).chain(signature).collect())
     }
@@ -103,25 +103,25 @@ impl Packager<'_> {
         schema: Option<&serde_json::Value>,
         extra: &PlatformFiles<'_>,
     ) -> Result<Vec<PathBuf>, Error> {
-        let mut files = self.tarballs(folder, &format!("pulumi-resource-{}", self.name), extra)?;
+        let mut files = self.write_tarballs(folder, &format!("pulumi-resource-{}", self.name), extra)?;
         if let Some(schema) = schema {
             files.push(write(folder.join("schema.json"), &format!("{schema:#}\n"))?);
         }
-        files.push(checksums(folder.join("SHA256SUMS"), &files)?);
+        files.push(write_checksums(folder.join("SHA256SUMS"), &files)?);
         Ok(files)
     }
 
     /// Writes a tarball for each platform with the executable under its plain name, and their checksums.
     pub fn cli(&self, folder: &Path) -> Result<Vec<PathBuf>, Error> {
-        let mut files = self.tarballs(folder, self.name, &|_| Vec::new())?;
-        files.push(checksums(folder.join("SHA256SUMS"), &files)?);
+        let mut files = self.write_tarballs(folder, self.name, &|_| Vec::new())?;
+        files.push(write_checksums(folder.join("SHA256SUMS"), &files)?);
         Ok(files)
     }
 
-    fn tarballs(&self, folder: &Path, program: &str, extra: &PlatformFiles<'_>) -> Result<Vec<PathBuf>, Error> {
+    fn write_tarballs(&self, folder: &Path, program: &str, extra: &PlatformFiles<'_>) -> Result<Vec<PathBuf>, Error> {
         let tarball = |target @ Target { system, architecture, .. }: &Target| {
             let file = folder.join(format!("{program}-v{}-{system}-{architecture}.tar.gz", self.version));
-            archive::tar_gz(&file, &self.entries(target, program, extra)).map_err(writing(&file))?;
+            archive::write_tar_gz(&file, &self.entries(target, program, extra)).map_err(writing(&file))?;
             Ok(file)
         };
         self.targets.iter().map(tarball).collect()
@@ -149,7 +149,7 @@ fn write(file: PathBuf, text: &str) -> Result<PathBuf, Error> {
 }
 
 /// Writes the checksums of `files` in the format of `sha256sum`.
-fn checksums(output: PathBuf, files: &[PathBuf]) -> Result<PathBuf, Error> {
+fn write_checksums(output: PathBuf, files: &[PathBuf]) -> Result<PathBuf, Error> {
     let mut text = String::new();
     for file in files {
         let digest = Sha256::digest(fs::read(file).map_err(writing(file))?);

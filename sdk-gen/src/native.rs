@@ -121,11 +121,11 @@ pub fn component_name(kind: ComponentKind, type_name: &str, prefix: &str) -> Str
 /// Returns the name, with the component kind appended if SDKs reserve it.
 #[must_use]
 pub fn free_name(kind: ComponentKind, name: String) -> String {
-    let taken = languages::is_taken_by_packages(&name);
+    let taken = languages::is_reserved_class_name(&name);
     if kind.is_resource() {
         return if taken { format!("{name}Resource") } else { name };
     }
-    let reserved = languages::is_reserved_in_javascript(&name) || languages::python::is_used_by_functions(&name);
+    let reserved = languages::is_reserved_in_javascript(&name) || languages::python::shadows_builtin(&name);
     if taken || reserved { format!("{name}Function") } else { name }
 }
 
@@ -166,12 +166,12 @@ pub fn is_property_name(level: Level, name: &str) -> bool {
 pub fn is_reserved(level: Level, name: &str) -> bool {
     // The schema binder always rejects `pulumi`. The other names are built-in fields of resources or providers.
     name == "pulumi"
-        || languages::is_taken_in_objects(name)
-        || languages::python::is_taken(level, name)
+        || languages::is_reserved_object_member(name)
+        || languages::python::is_reserved_property(level, name)
         || match level {
             Level::Nested | Level::Function => false,
-            Level::Resource => matches!(name, "id" | "urn") || languages::is_taken_in_resources(name),
-            Level::Action => matches!(name, "id" | "urn" | TRIGGERS) || languages::is_taken_in_resources(name),
+            Level::Resource => matches!(name, "id" | "urn") || languages::is_reserved_resource_member(name),
+            Level::Action => matches!(name, "id" | "urn" | TRIGGERS) || languages::is_reserved_resource_member(name),
             Level::List => matches!(name, INCLUDE_RESOURCE | LIMIT),
             Level::Provider => {
                 let own = ["id", "urn", "version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
@@ -208,7 +208,7 @@ pub(crate) fn property_name_problem(name: &str) -> Option<&'static str> {
 
 /// Returns the reason if a component name is invalid. Reserved names are case-insensitive.
 pub(crate) fn component_name_problem(name: &str) -> Option<&'static str> {
-    if languages::is_taken_by_packages(name) {
+    if languages::is_reserved_class_name(name) {
         Some("the name is reserved")
     } else if !name.starts_with(|character: char| character.is_ascii_alphabetic()) {
         Some("names must start with an ASCII letter")

@@ -134,9 +134,9 @@ impl FromStr for PropertyPath {
                 }
             }
             let (step, after) = if let Some(after) = rest.strip_prefix("[\"") {
-                quoted(after).map_err(error)?
+                parse_quoted(after).map_err(error)?
             } else if let Some(after) = rest.strip_prefix('[') {
-                bracketed(after).map_err(error)?
+                parse_bracketed(after).map_err(error)?
             } else {
                 let end = rest.find(['.', '[']).unwrap_or(rest.len());
                 let (name, after) = rest.split_at(end);
@@ -150,7 +150,7 @@ impl FromStr for PropertyPath {
 }
 
 /// A quoted name, after its opening `["`.
-fn quoted(text: &str) -> Result<(PropertyStep, &str), &'static str> {
+fn parse_quoted(text: &str) -> Result<(PropertyStep, &str), &'static str> {
     let mut name = String::new();
     let mut rest = text;
     loop {
@@ -173,7 +173,7 @@ fn quoted(text: &str) -> Result<(PropertyStep, &str), &'static str> {
 }
 
 /// An index or `*`, after its opening `[`.
-fn bracketed(text: &str) -> Result<(PropertyStep, &str), &'static str> {
+fn parse_bracketed(text: &str) -> Result<(PropertyStep, &str), &'static str> {
     let (inside, after) = text.split_once(']').ok_or("missing closing bracket after an index")?;
     if inside == "*" {
         return Ok((PropertyStep::Name("*".into()), after));

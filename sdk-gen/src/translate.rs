@@ -10,7 +10,7 @@ use crate::path::{PropertyPath, PropertyStep};
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum TranslateError {
     /// There is no such property.
-    #[error("unknown property {property:?} at {}", place(.at))]
+    #[error("unknown property {property:?} at {}", describe_path(.at))]
     UnknownProperty {
         /// The unknown name.
         property: String,
@@ -18,7 +18,7 @@ pub enum TranslateError {
         at: PropertyPath,
     },
     /// The step is of the wrong kind: an index into an object, a name in an array, or any step into a plain value.
-    #[error("cannot access {part}: {} is {is}", place(.at))]
+    #[error("cannot access {part}: {} is {is}", describe_path(.at))]
     NoSuchPart {
         /// The valid prefix of the path.
         at: PropertyPath,
@@ -28,35 +28,35 @@ pub enum TranslateError {
         part: String,
     },
     /// The path contains a wildcard, which Terraform paths do not support.
-    #[error("unexpected wildcard `*` at {}", place(.at))]
+    #[error("unexpected wildcard `*` at {}", describe_path(.at))]
     Pattern {
         /// The part before the `*`.
         at: PropertyPath,
     },
 }
 
-fn place(path: &PropertyPath) -> String {
+fn describe_path(path: &PropertyPath) -> String {
     if path.is_root() { "the top level".to_owned() } else { format!("`{path}`") }
 }
 
 /// The current position in the schema.
 #[derive(Clone, Copy)]
-enum Place<'n> {
+enum SchemaCursor<'n> {
     Object(&'n ObjectNames),
     Value(&'n Shape),
     /// A list or set that Pulumi represents as its single element.
     Flattened(&'n Shape),
 }
 
-impl<'n> Place<'n> {
-    fn of_field(field: &'n Field) -> Self {
+impl<'n> SchemaCursor<'n> {
+    fn from_field(field: &'n Field) -> Self {
         match field.shape.element() {
             Some(element) if field.flattened => Self::Flattened(element),
-            _ => Self::of_shape(&field.shape),
+            _ => Self::from_shape(&field.shape),
         }
     }
 
-    fn of_shape(shape: &'n Shape) -> Self {
+    fn from_shape(shape: &'n Shape) -> Self {
         match shape {
             Shape::Object(names) => Self::Object(names),
             other => Self::Value(other),
@@ -68,15 +68,15 @@ impl<'n> Place<'n> {
         let index = |position: &i64| usize::try_from(*position).ok();
         match (self, step) {
             (Self::Flattened(element), PathStep::Index(_) | PathStep::Element(_)) => {
-                Some((None, Self::of_shape(element)))
+                Some((None, Self::from_shape(element)))
             }
             (Self::Object(names), PathStep::Attribute(name) | PathStep::Key(name)) => {
                 let field = names.by_terraform(name)?;
-                Some((Some(PropertyStep::Name(field.pulumi.clone())), Self::of_field(field)))
+                Some((Some(PropertyStep::Name(field.pulumi.clone())), Self::from_field(field)))
             }
             (Self::Value(shape), PathStep::Attribute(name) | PathStep::Key(name)) => {
                 let inside = match shape {
-                    Shape::Map(element) => Self::of_shape(element),
+                    Shape::Map(element) => Self::from_shape(element),
                     Shape::Dynamic => self,
                     _ => return None,
                 };
@@ -85,8 +85,8 @@ impl<'n> Place<'n> {
             (Self::Value(shape), PathStep::Index(position)) => {
                 let position = index(position)?;
                 let inside = match shape {
-                    Shape::List(element) | Shape::Set(element) => Self::of_shape(element),
-                    Shape::Tuple(elements) => Self::of_shape(elements.get(position)?),
+                    Shape::List(element) | Shape::Set(element) => Self::from_shape(element),
+                    Shape::Tuple(elements) => Self::from_shape(elements.get(position)?),
                     Shape::Dynamic => self,
                     _ => return None,
                 };
@@ -118,17 +118,17 @@ impl ObjectNames {
     #[must_use]
     pub fn current_path(&self, path: &PropertyPath) -> PropertyPath {
         let mut current = PropertyPath::root();
-        let mut place = Some(Place::Object(self));
+        let mut place = Some(SchemaCursor::Object(self));
         for mut step in path.steps().iter().cloned() {
-            if let Some(Place::Flattened(element)) = place {
-                place = Some(Place::of_shape(element));
+            if let Some(SchemaCursor::Flattened(element)) = place {
+                place = Some(SchemaCursor::from_shape(element));
             }
             place = match (place, &mut step) {
-                (Some(Place::Object(names)), PropertyStep::Name(name)) => names.by_pulumi(name).map(|field| {
+                (Some(SchemaCursor::Object(names)), PropertyStep::Name(name)) => names.by_pulumi(name).map(|field| {
                     name.clone_from(&field.pulumi);
-                    Place::of_field(field)
+                    SchemaCursor::from_field(field)
                 }),
-                (Some(Place::Value(shape)), _) => shape.element().map(Place::of_shape),
+                (Some(SchemaCursor::Value(shape)), _) => shape.element().map(SchemaCursor::from_shape),
                 _ => None,
             };
             current.push(step);
@@ -144,7 +144,7 @@ impl ObjectNames {
     #[must_use]
     pub fn to_pulumi(&self, path: &Path) -> PropertyPath {
         let mut translated = PropertyPath::root();
-        let mut place = Place::Object(self);
+        let mut place = SchemaCursor::Object(self);
         for step in path.steps() {
             let Some((step, inside)) = place.to_pulumi(step) else { break };
             if let Some(step) = step {
@@ -162,33 +162,37 @@ impl ObjectNames {
     /// The path is not in the schema or contains a wildcard.
     pub fn to_terraform(&self, path: &PropertyPath) -> Result<Path, TranslateError> {
         let mut translated = Path::root();
-        let mut place = Place::Object(self);
+        let mut place = SchemaCursor::Object(self);
         for (position, step) in path.steps().iter().enumerate() {
             let at = || path.steps().iter().take(position).cloned().collect::<PropertyPath>();
-            if let Place::Flattened(element) = place {
+            if let SchemaCursor::Flattened(element) = place {
                 translated.push(PathStep::Index(0));
-                place = Place::of_shape(element);
+                place = SchemaCursor::from_shape(element);
             }
             let (step, inside) = match (place, step) {
                 (
-                    Place::Value(Shape::List(_) | Shape::Set(_) | Shape::Tuple(_) | Shape::Map(_)),
+                    SchemaCursor::Value(Shape::List(_) | Shape::Set(_) | Shape::Tuple(_) | Shape::Map(_)),
                     PropertyStep::Name(name),
                 ) if &**name == "*" => {
                     return Err(TranslateError::Pattern { at: at() });
                 }
-                (Place::Object(names), PropertyStep::Name(name)) => {
+                (SchemaCursor::Object(names), PropertyStep::Name(name)) => {
                     let field = names
                         .by_pulumi(name)
                         .ok_or_else(|| TranslateError::UnknownProperty { property: name.to_string(), at: at() })?;
-                    (PathStep::Attribute(field.terraform.clone()), Place::of_field(field))
+                    (PathStep::Attribute(field.terraform.clone()), SchemaCursor::from_field(field))
                 }
-                (Place::Value(Shape::Map(element)), PropertyStep::Name(name)) => {
-                    (PathStep::Key(name.clone()), Place::of_shape(element))
+                (SchemaCursor::Value(Shape::Map(element)), PropertyStep::Name(name)) => {
+                    (PathStep::Key(name.clone()), SchemaCursor::from_shape(element))
                 }
-                (Place::Value(Shape::Dynamic), PropertyStep::Name(name)) => (PathStep::Attribute(name.clone()), place),
-                (Place::Value(shape), PropertyStep::Index(index)) if let Some(element) = element_at(shape, *index) => {
+                (SchemaCursor::Value(Shape::Dynamic), PropertyStep::Name(name)) => {
+                    (PathStep::Attribute(name.clone()), place)
+                }
+                (SchemaCursor::Value(shape), PropertyStep::Index(index))
+                    if let Some(element) = element_at(shape, *index) =>
+                {
                     let index = i64::try_from(*index).unwrap_or(i64::MAX);
-                    (PathStep::Index(index), Place::of_shape(element))
+                    (PathStep::Index(index), SchemaCursor::from_shape(element))
                 }
                 (place, step) => {
                     let part = [step.clone()].into_iter().collect::<PropertyPath>().to_string();
@@ -242,14 +246,14 @@ mod tests {
     }
 
     /// A list of at most one object, which under Pulumi is the object itself.
-    fn flattened() -> ObjectNames {
+    fn flattened_list() -> ObjectNames {
         let inside = ObjectNames::new(vec![Field { flattened: false, ..field("size", Shape::Number) }]);
         ObjectNames::new(vec![field("disk", Shape::List(Arc::new(Shape::Object(Arc::new(inside)))))])
     }
 
     #[test]
     fn flattened_list_omits_index_step() {
-        let names = flattened();
+        let names = flattened_list();
         let size = Path::root().attribute("disk").index(0).attribute("size");
         assert_eq!(names.to_pulumi(&size).to_string(), "DISK.SIZE");
         assert_eq!(names.to_terraform(&"DISK.SIZE".parse().unwrap()).unwrap(), size);

@@ -1,5 +1,5 @@
 //! Parses the parameters of `pulumi package add PLUGIN -- …`. The grammar is the Go plugin's, but recognizes more path
-//! syntaxes. Script locations are detected here and served by [`crate::typed`].
+//! syntaxes. Script locations are detected here and served by [`crate::package`].
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory as _, FromArgMatches as _, Parser};
@@ -7,13 +7,13 @@ use denobridge_core::url::redact_urls;
 use denobridge_process::shell;
 use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, is_local_path, local_candidates};
-use denobridge_scripts::scripted::PROVIDER_NAME;
-use denobridge_scripts::typed::folder::check_permission;
-use denobridge_scripts::typed::{WantedScripts, is_url};
+use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_scripts::package::folder::check_permission;
+use denobridge_scripts::package::{ScriptsRequest, is_url};
 use denobridge_sdk_gen::Repairs;
 
-use super::value::repairs_named;
-use super::{View, Wanted, WantedProvider};
+use super::parameter::parse_repairs;
+use super::{PackageRequest, PackageView, ProviderSpec};
 use crate::lifecycle_flags::{LifecycleFlags, Order};
 
 /// If set to `1` or `true`, the help also lists the options for generating documentation.
@@ -23,9 +23,9 @@ const SHOW_ALL: &str = "PULUMI_DEV";
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Request {
     /// A Terraform provider.
-    Provider(Parsed),
+    Provider(ParsedRequest),
     /// A script, or a package of scripts.
-    Scripts(WantedScripts, LifecycleFlags),
+    Scripts(ScriptsRequest, LifecycleFlags),
 }
 
 impl Request {
@@ -39,8 +39,8 @@ impl Request {
 
 /// A parsed request for a Terraform provider.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Parsed {
-    pub(super) wanted: Wanted,
+pub(crate) struct ParsedRequest {
+    pub(super) wanted: PackageRequest,
     /// A warning about options that have no effect.
     pub(super) notice: Option<String>,
     /// The hint to show if no provider is found.
@@ -100,12 +100,12 @@ pub(super) fn parse(
 ) -> Result<Request, PackageError> {
     let mut command = command(plugin, takes_scripts, environment);
     let parsed = command.try_get_matches_from_mut(words).and_then(|matches| Parameters::from_arg_matches(&matches));
-    let mut words = parsed.map_err(|error| PackageError::InvalidParameter(redact_urls(&text(error))))?;
+    let mut words = parsed.map_err(|error| PackageError::InvalidParameter(redact_urls(&render_error(error))))?;
     let usage = command.render_usage();
     let refuse = |problem| PackageError::InvalidParameter(redact_urls(&format!("{problem}\n\n{usage}")));
-    if takes_scripts && words.provider.first().is_some_and(|word| is_of_scripts(word)) {
+    if takes_scripts && words.provider.first().is_some_and(|word| is_script_location(word)) {
         let lifecycle = words.lifecycle;
-        return words.scripts().map(|wanted| Request::Scripts(wanted, lifecycle)).map_err(refuse);
+        return words.into_scripts_request().map(|wanted| Request::Scripts(wanted, lifecycle)).map_err(refuse);
     }
     if plugin == PROVIDER_NAME {
         // Under this name, an SDK without an order uses Terraform's.
@@ -114,7 +114,11 @@ pub(super) fn parse(
     words.check().map_err(refuse)?;
     let lookup_hint =
         words.provider.first().filter(|_| takes_scripts).and_then(|word| path_hint(plugin, word, environment));
-    Ok(Request::Provider(Parsed { notice: words.notice(plugin), lookup_hint, wanted: words.wanted().map_err(refuse)? }))
+    Ok(Request::Provider(ParsedRequest {
+        notice: words.notice(plugin),
+        lookup_hint,
+        wanted: words.into_package_request().map_err(refuse)?,
+    }))
 }
 
 /// Suggests `./word` if an argument that is read as a provider address also names a folder or script.
@@ -152,7 +156,7 @@ pub(crate) fn command(plugin: &str, takes_scripts: bool, environment: &Environme
 }
 
 /// Renders a clap error without the `error:` prefix, which Pulumi adds.
-fn text(mut error: clap::Error) -> String {
+fn render_error(mut error: clap::Error) -> String {
     // clap suggests escaping an unknown option with `--`, which would not make it a valid path or address.
     error.remove(ContextKind::Suggested);
     let rendered = error.render().to_string();
@@ -168,7 +172,7 @@ impl Parameters {
     }
 
     /// Builds the request when the first argument is a script location.
-    fn scripts(self) -> Result<WantedScripts, String> {
+    fn into_scripts_request(self) -> Result<ScriptsRequest, String> {
         let [location] = self.provider.as_slice() else {
             return Err(format!("script packages do not accept a version argument, found {:?}", &self.provider[1..]));
         };
@@ -188,7 +192,7 @@ impl Parameters {
             check_permission(entry).map_err(|problem| format!("--allow: {problem}"))?;
         }
         let name = self.provider_name.filter(|name| !name.is_empty());
-        Ok(WantedScripts { location: location.clone(), name, allow: self.allow })
+        Ok(ScriptsRequest { location: location.clone(), name, allow: self.allow })
     }
 
     fn check(&self) -> Result<(), String> {
@@ -224,18 +228,18 @@ impl Parameters {
             .then(|| format!("ignoring {which}: {plugin} generates documentation from the provider schema"))
     }
 
-    fn wanted(self) -> Result<Wanted, String> {
+    fn into_package_request(self) -> Result<PackageRequest, String> {
         let is_local = self.is_local();
         let repairs = match self.repairs.as_slice() {
             [word] if word == "all" => Repairs::all().with_identifiers(true),
             [word] if word == "none" => Repairs::none(),
-            names => repairs_named(names)?,
+            names => parse_repairs(names)?,
         };
         let mut positionals = self.provider.into_iter();
         let first = positionals.next().unwrap_or_default();
         let provider = match is_local {
-            true => WantedProvider::Local { path: first },
-            false => WantedProvider::Remote {
+            true => ProviderSpec::Local { path: first },
+            false => ProviderSpec::Remote {
                 address: first,
                 versions: positionals.next().unwrap_or_default(),
                 hashes: Vec::new(),
@@ -246,7 +250,7 @@ impl Parameters {
             let trimmed = given.into_iter().map(|name| name.trim().to_owned());
             trimmed.filter(|name| !name.is_empty()).collect()
         };
-        let view = View {
+        let view = PackageView {
             includes: names(self.include),
             excludes: names(self.exclude),
             package: self.provider_name.filter(|name| !name.is_empty()),
@@ -254,12 +258,12 @@ impl Parameters {
             repairs,
             lifecycle: self.lifecycle,
         };
-        Ok(Wanted { provider, view })
+        Ok(PackageRequest { provider, view })
     }
 }
 
 /// Whether an argument is a script location: a URL, or a path other than `terraform-provider-*`.
-fn is_of_scripts(word: &str) -> bool {
+fn is_script_location(word: &str) -> bool {
     is_url(word) || (is_path(word) && !is_local_path(word))
 }
 
@@ -275,20 +279,20 @@ fn is_path(word: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn asked(plugin: &str, words: &[&str]) -> Result<Request, String> {
+    fn parse_request(plugin: &str, words: &[&str]) -> Result<Request, String> {
         let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
         let environment = Environment::new([], "/srv/project");
         super::parse(plugin, plugin == "denobridge", &words, &environment).map_err(|error| error.to_string())
     }
 
-    fn parse(words: &[&str]) -> Result<Parsed, String> {
-        match asked("terraform-provider", words)? {
+    fn parse(words: &[&str]) -> Result<ParsedRequest, String> {
+        match parse_request("terraform-provider", words)? {
             Request::Provider(parsed) => Ok(parsed),
             Request::Scripts(wanted, _) => Err(format!("scripts: {wanted:?}")),
         }
     }
 
-    fn wanted(words: &[&str]) -> Wanted {
+    fn package_request(words: &[&str]) -> PackageRequest {
         parse(words).unwrap().wanted
     }
 
@@ -306,36 +310,36 @@ mod tests {
             "jsr:@acme/infra",
             "npm:@acme/infra",
         ] {
-            let scripts = WantedScripts { location: location.to_owned(), ..WantedScripts::default() };
+            let scripts = ScriptsRequest { location: location.to_owned(), ..ScriptsRequest::default() };
             assert_eq!(
-                asked("denobridge", &[location]),
+                parse_request("denobridge", &[location]),
                 Ok(Request::Scripts(scripts, LifecycleFlags::default())),
                 "{location}"
             );
-            assert!(matches!(asked("terraform-provider", &[location]), Ok(Request::Provider(_))), "{location}");
+            assert!(matches!(parse_request("terraform-provider", &[location]), Ok(Request::Provider(_))), "{location}");
         }
         for provider in ["random", "hashicorp/random", "./terraform-provider-x", "bin/terraform-provider-x"] {
-            assert!(matches!(asked("denobridge", &[provider]), Ok(Request::Provider(_))), "{provider}");
+            assert!(matches!(parse_request("denobridge", &[provider]), Ok(Request::Provider(_))), "{provider}");
         }
-        let all = asked("denobridge", &["--name", "mine", "./infra", "--allow", "read=/srv", "--allow=env"]);
+        let all = parse_request("denobridge", &["--name", "mine", "./infra", "--allow", "read=/srv", "--allow=env"]);
         let allow = vec!["read=/srv".to_owned(), "env".to_owned()];
         let (location, name) = ("./infra".to_owned(), Some("mine".to_owned()));
-        assert_eq!(all, Ok(Request::Scripts(WantedScripts { location, name, allow }, LifecycleFlags::default())));
+        assert_eq!(all, Ok(Request::Scripts(ScriptsRequest { location, name, allow }, LifecycleFlags::default())));
     }
 
     #[test]
     fn rejects_invalid_script_arguments() {
         let wrong = [
-            asked("denobridge", &["./infra", "1.0.0"]),
-            asked("denobridge", &["./infra", "--include", "a"]),
-            asked("denobridge", &["./infra", "--allow", "--allow-read"]),
-            asked("denobridge", &["random", "--allow", "read"]),
+            parse_request("denobridge", &["./infra", "1.0.0"]),
+            parse_request("denobridge", &["./infra", "--include", "a"]),
+            parse_request("denobridge", &["./infra", "--allow", "--allow-read"]),
+            parse_request("denobridge", &["random", "--allow", "read"]),
         ];
         insta::assert_snapshot!(wrong.map(Result::unwrap_err).join("\n--\n"));
     }
 
-    fn remote(address: &str, versions: &str) -> WantedProvider {
-        WantedProvider::Remote {
+    fn remote(address: &str, versions: &str) -> ProviderSpec {
+        ProviderSpec::Remote {
             address: address.to_owned(),
             versions: versions.to_owned(),
             hashes: Vec::new(),
@@ -357,16 +361,16 @@ mod tests {
             r"\\server\share\x",
             r"bin\x",
         ] {
-            assert_eq!(wanted(&[path]).provider, WantedProvider::Local { path: path.to_owned() }, "{path}");
+            assert_eq!(package_request(&[path]).provider, ProviderSpec::Local { path: path.to_owned() }, "{path}");
         }
         for address in ["random", "hashicorp/random", "localhost:8080/acme/x", "é/x"] {
-            assert_eq!(wanted(&[address]).provider, remote(address, ""), "{address}");
+            assert_eq!(package_request(&[address]).provider, remote(address, ""), "{address}");
         }
     }
 
     #[test]
     fn options_accumulate_in_any_position() {
-        let wanted = wanted(&[
+        let wanted = package_request(&[
             "--include",
             "a_b,a_c",
             "acme/a",
@@ -381,9 +385,9 @@ mod tests {
         assert_eq!(wanted.view.includes, ["a_b", "a_c", "a_e"]);
         assert_eq!((wanted.view.excludes, wanted.view.package), (vec!["a_d".to_owned()], Some("mine".to_owned())));
         assert_eq!(wanted.view.repairs, Repairs::from_iter([denobridge_sdk_gen::Repair::Tuples]));
-        let all = View { repairs: Repairs::all().with_identifiers(true), ..View::default() };
-        assert_eq!(super::tests::wanted(&["a/b", "--include="]).view, all);
-        assert_eq!(super::tests::wanted(&["a/b", "--repairs", "none"]).view.repairs, Repairs::none());
+        let all = PackageView { repairs: Repairs::all().with_identifiers(true), ..PackageView::default() };
+        assert_eq!(super::tests::package_request(&["a/b", "--include="]).view, all);
+        assert_eq!(super::tests::package_request(&["a/b", "--repairs", "none"]).view.repairs, Repairs::none());
     }
 
     #[test]
@@ -411,7 +415,7 @@ mod tests {
 
     #[test]
     fn prints_help() {
-        let help = |plugin| asked(plugin, &["--help"]).unwrap_err();
+        let help = |plugin| parse_request(plugin, &["--help"]).unwrap_err();
         insta::assert_snapshot!([help("denobridge"), help("terraform-provider")].join("\n---\n"));
         let environment = Environment::new([(SHOW_ALL.to_owned(), "true".to_owned())], "/work");
         let all = super::parse("denobridge", true, &["-h".to_owned()], &environment).unwrap_err().to_string();

@@ -43,9 +43,9 @@ mod tests {
     use super::*;
 
     #[derive(Default)]
-    struct Seen(Mutex<Vec<LogLevel>>);
+    struct LevelCollector(Mutex<Vec<LogLevel>>);
 
-    impl LogSink for Seen {
+    impl LogSink for LevelCollector {
         fn enabled(&self, _: LogLevel) -> bool {
             true
         }
@@ -71,7 +71,7 @@ mod tests {
             (&[("TF_LOG", "trace"), ("TF_LOG_PROVIDER", "off")], &[]),
         ] {
             let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-            let seen = Arc::new(Seen::default());
+            let seen = Arc::new(LevelCollector::default());
             let log = ProviderLog::new(Arc::clone(&seen) as _, &Environment::new(variables, "/work"));
             all.iter().for_each(|level| log.log(*level, "x", "text", &[]));
             assert_eq!(*seen.0.lock().unwrap(), *expected);

@@ -11,13 +11,13 @@
 
 mod any_provider;
 mod arguments;
-mod find;
 mod log;
+mod parameter;
 mod reattach;
 mod recorded;
+mod resolve;
 mod start;
-mod unknown;
-mod value;
+mod unknown_names;
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ use denobridge_core::provider::schema_of;
 use denobridge_process::children::Watcher;
 use denobridge_pulumi::{PackageError, ServedPackage};
 use denobridge_registry::{Environment, PackageHash, Platform};
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
 use denobridge_terraform::ForeignProvider;
 use futures::future::join_all;
@@ -39,24 +39,24 @@ pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
 #[cfg(test)]
 pub(crate) use arguments::command as parameters_command;
-pub(crate) use arguments::{Parsed, Request};
-pub(crate) use find::stored_path;
+pub(crate) use arguments::{ParsedRequest, Request};
 pub use recorded::RecordedPackage;
-pub(crate) use start::{WatchedSpawner, start_limit};
+pub(crate) use resolve::stored_path;
+pub(crate) use start::{WatchedSpawner, start_timeout};
 
 /// The number of components above which `--modules` is suggested.
 const LARGE_PACKAGE: usize = 500;
 
 /// The provider and package options that a parameter requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Wanted {
-    provider: WantedProvider,
-    view: View,
+struct PackageRequest {
+    provider: ProviderSpec,
+    view: PackageView,
 }
 
 /// The source of a provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum WantedProvider {
+enum ProviderSpec {
     /// A provider from a registry or mirror.
     Remote {
         /// The address as the user wrote it.
@@ -86,7 +86,7 @@ enum Purpose {
 
 /// Options that filter and adjust the generated package.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct View {
+struct PackageView {
     /// Terraform names to include. Empty includes everything.
     includes: Vec<String>,
     /// Terraform names to exclude.
@@ -120,7 +120,7 @@ fn with_hint(mut error: PackageError, hint: Option<String>) -> PackageError {
 /// The options in an SDK's parameter. Under the plugin name `denobridge`, an SDK without an order was generated when
 /// Terraform's order was the default, and keeps it.
 pub(crate) fn stored_flags(plugin: &PluginIdentity, parameter: &[u8]) -> LifecycleFlags {
-    let flags = value::read(parameter).map(|wanted| wanted.view.lifecycle).unwrap_or_default();
+    let flags = parameter::read(parameter).map(|wanted| wanted.view.lifecycle).unwrap_or_default();
     if plugin.name == PROVIDER_NAME { flags.or_order(Order::Terraform) } else { flags }
 }
 
@@ -130,7 +130,7 @@ pub(crate) fn argument_flags(plugin: &PluginIdentity, words: &[String]) -> Lifec
     request.map(|request| request.lifecycle()).unwrap_or_default()
 }
 
-async fn end(providers: &[Arc<ForeignProvider>]) {
+async fn shutdown_all(providers: &[Arc<ForeignProvider>]) {
     join_all(providers.iter().map(|provider| provider.shutdown())).await;
 }
 
@@ -160,7 +160,7 @@ impl Bridge {
     ///
     /// # Errors
     /// Fails if the parameters are invalid.
-    pub(crate) fn asked(&self, takes_scripts: bool, words: &[String]) -> Result<Request, PackageError> {
+    pub(crate) fn parse_request(&self, takes_scripts: bool, words: &[String]) -> Result<Request, PackageError> {
         arguments::parse(&self.plugin.name, takes_scripts, words, &self.environment)
     }
 
@@ -172,7 +172,11 @@ impl Bridge {
     ///
     /// # Errors
     /// Fails if the provider is unavailable.
-    pub(crate) async fn by_arguments(&self, call: &Call, wanted: Parsed) -> Result<ServedPackage, PackageError> {
+    pub(crate) async fn package_from_arguments(
+        &self,
+        call: &Call,
+        wanted: ParsedRequest,
+    ) -> Result<ServedPackage, PackageError> {
         if let Some(notice) = wanted.notice {
             call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &notice);
         }
@@ -184,7 +188,7 @@ impl Bridge {
     /// # Errors
     /// Fails if the parameter is invalid or the provider is unavailable.
     pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
-        let wanted = value::read(parameter).map_err(|reason| {
+        let wanted = parameter::read(parameter).map_err(|reason| {
             PackageError::InvalidParameter(format!(
                 "invalid parameter in the SDK of the package {name}: {reason}\n\
                  hint: regenerate the SDK with `pulumi package add {} -- …`",
@@ -197,66 +201,67 @@ impl Bridge {
     /// Stops all providers that this bridge started.
     pub async fn shutdown(&self) {
         let running = std::mem::take(&mut *self.running.lock());
-        end(&running).await;
+        shutdown_all(&running).await;
     }
 
     /// Resolves and starts a provider, then generates its package. Cancellation leaves no partial installation.
     async fn package(
         &self,
         call: &Call,
-        wanted: Wanted,
+        wanted: PackageRequest,
         parameter: Option<&[u8]>,
         lookup_hint: Option<String>,
     ) -> Result<ServedPackage, PackageError> {
         let cancelled = call.cancellation().cancelled();
         tokio::select! {
-            package = self.made(call, wanted, parameter, lookup_hint) => package,
+            package = self.build_package(call, wanted, parameter, lookup_hint) => package,
             () = cancelled => Err(PackageError::Unavailable("cancelled while starting the provider".to_owned())),
         }
     }
 
-    async fn made(
+    async fn build_package(
         &self,
         call: &Call,
-        mut wanted: Wanted,
+        mut wanted: PackageRequest,
         parameter: Option<&[u8]>,
         lookup_hint: Option<String>,
     ) -> Result<ServedPackage, PackageError> {
         let purpose = if parameter.is_some() { Purpose::Run } else { Purpose::Add };
-        let found = find::find(call, &wanted.provider, purpose, &self.environment).await;
+        let found = resolve::resolve_provider(call, &wanted.provider, purpose, &self.environment).await;
         let found = found.map_err(|error| with_hint(error, lookup_hint))?;
         if parameter.is_none() {
-            self.plugin.refuse_own_name(wanted.view.package.as_ref().unwrap_or(&found.name))?;
+            self.plugin.reject_own_name(wanted.view.package.as_ref().unwrap_or(&found.name))?;
         }
         let watcher = Arc::clone(&self.watcher);
         let provider = Arc::new(start::start(call, &found, purpose, &self.environment, watcher).await?);
         if parameter.is_none() {
             // Skipped for an existing SDK, which may resolve to a provider version with fewer components.
-            unknown::warn(call, &self.plugin.name, &provider, &wanted.view).await;
+            unknown_names::warn(call, &self.plugin.name, &provider, &wanted.view).await;
         }
         // SDKs store `identifiers` only where it has an effect, so that other providers keep their parameter. That
         // depends on every type, so GetSchema decides, unless a recording needs the parameter now.
         let mut without_identifiers = None;
         if parameter.is_none() && wanted.view.repairs.has_identifiers() {
-            let plain = View { repairs: wanted.view.repairs.clone().with_identifiers(false), ..wanted.view.clone() };
+            let plain =
+                PackageView { repairs: wanted.view.repairs.clone().with_identifiers(false), ..wanted.view.clone() };
             if self.layers.recorder().is_none() {
-                without_identifiers = Some(value::write(&found.record, &plain));
+                without_identifiers = Some(parameter::write(&found.record, &plain));
             } else if !self.has_invalid_names(call, &found, &provider, &wanted.view).await {
                 wanted.view = plain;
             }
         }
-        let parameter = parameter.map_or_else(|| value::write(&found.record, &wanted.view), <[u8]>::to_vec);
+        let parameter = parameter.map_or_else(|| parameter::write(&found.record, &wanted.view), <[u8]>::to_vec);
         let package = RecordedPackage::new(&found, &parameter);
         if let Some(recorder) = self.layers.recorder() {
             package.note(recorder);
-            recorded::note_default_order(recorder);
+            recorded::record_default_order(recorder);
         }
         let asked = self.layers.around(Arc::clone(&provider) as _, &found.address());
-        let served = package.described(call, &self.plugin, asked, &wanted.view, without_identifiers).await?;
+        let served = package.create_package(call, &self.plugin, asked, &wanted.view, without_identifiers).await?;
         if purpose == Purpose::Add && !wanted.view.modules {
             suggest_modules(call, &self.plugin.name, &served);
         }
-        self.keep(provider);
+        self.track(provider);
         Ok(served)
     }
 
@@ -264,9 +269,9 @@ impl Bridge {
     async fn has_invalid_names(
         &self,
         call: &Call,
-        found: &find::Found,
+        found: &resolve::ResolvedProvider,
         provider: &ForeignProvider,
-        view: &View,
+        view: &PackageView,
     ) -> bool {
         let options = RecordedPackage::new(found, &[]).options(&self.plugin, view);
         schema_of(call, provider).await.is_ok_and(|schema| needs_identifier_repair(&schema, &options).unwrap_or(false))
@@ -274,14 +279,14 @@ impl Bridge {
 
     /// Tracks a provider for shutdown and stops unused ones: a manually started plugin serves many deployments, and
     /// each starts new providers.
-    fn keep(&self, provider: Arc<ForeignProvider>) {
+    fn track(&self, provider: Arc<ForeignProvider>) {
         let mut running = self.running.lock();
         let (needed, idle): (Vec<_>, Vec<_>) =
             std::mem::take(&mut *running).into_iter().partition(|kept| Arc::strong_count(kept) > 1);
         *running = needed;
         running.push(provider);
         if !idle.is_empty() {
-            tokio::spawn(async move { end(&idle).await });
+            tokio::spawn(async move { shutdown_all(&idle).await });
         }
     }
 }

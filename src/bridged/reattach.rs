@@ -11,14 +11,14 @@ const PUBLIC_HOSTS: [&str; 2] = ["registry.opentofu.org", "registry.terraform.io
 
 /// The reattach configuration for `address`, if any. Any invalid entry is an error, because ignoring it could silently
 /// start a second instance of the provider.
-pub(super) fn running(address: &ProviderAddress, environment: &Environment) -> Result<Option<Reattach>, String> {
+pub(super) fn find_running(address: &ProviderAddress, environment: &Environment) -> Result<Option<Reattach>, String> {
     for variable in VARIABLES {
         let Some(text) = environment.variable(variable) else { continue };
         let entries = parse_reattach(text).map_err(|error| format!("invalid {variable}: {error}"))?;
         let mut found = None;
         for (source, reattach) in entries {
             let other = ProviderAddress::parse(&source).map_err(|error| format!("invalid {variable}: {error}"))?;
-            if is_same(&other, address) {
+            if is_same_provider(&other, address) {
                 found = Some(reattach);
             }
         }
@@ -34,7 +34,7 @@ pub(super) fn variables() -> String {
     VARIABLES.join(" or ")
 }
 
-fn is_same(left: &ProviderAddress, right: &ProviderAddress) -> bool {
+fn is_same_provider(left: &ProviderAddress, right: &ProviderAddress) -> bool {
     let is_public = |address: &ProviderAddress| PUBLIC_HOSTS.contains(&address.hostname.as_str());
     let hosts = left.hostname == right.hostname || (is_public(left) && is_public(right));
     hosts && left.namespace == right.namespace && left.provider_type == right.provider_type
@@ -50,9 +50,9 @@ mod tests {
         )
     }
 
-    fn running(variable: &str, source: &str, address: &str) -> Result<bool, String> {
+    fn is_running(variable: &str, source: &str, address: &str) -> Result<bool, String> {
         let environment = Environment::new([(variable.to_owned(), entry(source))], "/work");
-        super::running(&ProviderAddress::parse(address).unwrap(), &environment).map(|found| found.is_some())
+        super::find_running(&ProviderAddress::parse(address).unwrap(), &environment).map(|found| found.is_some())
     }
 
     #[test]
@@ -64,18 +64,18 @@ mod tests {
             ("hashicorp/other", "hashicorp/time", false),
         ] {
             for variable in VARIABLES {
-                assert_eq!(running(variable, source, address), Ok(found), "{source} {address}");
+                assert_eq!(is_running(variable, source, address), Ok(found), "{source} {address}");
             }
         }
-        assert_eq!(running("OTHER", "hashicorp/time", "hashicorp/time"), Ok(false));
+        assert_eq!(is_running("OTHER", "hashicorp/time", "hashicorp/time"), Ok(false));
     }
 
     #[test]
     fn rejects_invalid_entry() {
-        let told = running(VARIABLES[0], "a/b/c/d", "hashicorp/time").unwrap_err();
+        let told = is_running(VARIABLES[0], "a/b/c/d", "hashicorp/time").unwrap_err();
         insta::assert_snapshot!(told, @r#"invalid PULUMI_BRIDGE_REATTACH_PROVIDERS: invalid provider address "a/b/c/d": expected [HOSTNAME/][NAMESPACE/]TYPE"#);
         let environment = Environment::new([(VARIABLES[1].to_owned(), "[".to_owned())], "/work");
-        let told = super::running(&ProviderAddress::parse("a/b").unwrap(), &environment).unwrap_err();
+        let told = super::find_running(&ProviderAddress::parse("a/b").unwrap(), &environment).unwrap_err();
         assert!(told.starts_with("invalid TF_REATTACH_PROVIDERS: invalid JSON"), "{told}");
     }
 }

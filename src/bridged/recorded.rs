@@ -10,8 +10,8 @@ use denobridge_sdk_gen::{BasePlugin, BridgedOptions, BridgedRefinements, SchemaE
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::find::Found;
-use super::{PluginIdentity, View, value};
+use super::resolve::ResolvedProvider;
+use super::{PackageView, PluginIdentity, parameter};
 
 /// The inputs, other than the provider schema, from which a bridged package is generated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,12 +31,12 @@ pub struct RecordedPackage {
 
 /// Marks a recording as one in which bridged providers create first by default. Earlier recordings replay in Terraform's
 /// order.
-pub(super) fn note_default_order(recorder: &Recorder) {
+pub(super) fn record_default_order(recorder: &Recorder) {
     recorder.note("create-first", serde_json::Map::new());
 }
 
 impl RecordedPackage {
-    pub(super) fn new(found: &Found, parameter: &[u8]) -> Self {
+    pub(super) fn new(found: &ResolvedProvider, parameter: &[u8]) -> Self {
         Self {
             title: found.title.clone(),
             name: found.name.clone(),
@@ -62,26 +62,26 @@ impl RecordedPackage {
         plugin: &PluginIdentity,
         provider: Arc<dyn Provider>,
     ) -> Result<ServedPackage, PackageError> {
-        let wanted = value::read(self.parameter.as_bytes());
+        let wanted = parameter::read(self.parameter.as_bytes());
         let wanted =
             wanted.map_err(|reason| PackageError::InvalidParameter(format!("invalid package parameter: {reason}")))?;
-        let served = self.described(call, plugin, provider, &wanted.view, None).await?;
+        let served = self.create_package(call, plugin, provider, &wanted.view, None).await?;
         // A recorded run loads every type in Parameterize, so its replay must fail at the same request.
-        served.package.schema.generate().map_err(|error| self.unavailable(&error))?;
+        served.package.schema.generate().map_err(|error| self.unavailable_error(&error))?;
         Ok(served)
     }
 
     /// Creates the package without decoding its types. If the `identifiers` repair renames nothing, SDKs store
     /// `parameter_without_identifiers` instead of the recorded parameter.
-    pub(super) async fn described(
+    pub(super) async fn create_package(
         &self,
         call: &Call,
         plugin: &PluginIdentity,
         provider: Arc<dyn Provider>,
-        view: &View,
+        view: &PackageView,
         parameter_without_identifiers: Option<Vec<u8>>,
     ) -> Result<ServedPackage, PackageError> {
-        let catalog = catalog_of(call, &*provider).await.map_err(|reason| self.unavailable(&reason))?;
+        let catalog = catalog_of(call, &*provider).await.map_err(|reason| self.unavailable_error(&reason))?;
         let options = self.options(plugin, view);
         let mut refinements = BridgedRefinements::default();
         refinements.modules = view.modules;
@@ -89,13 +89,13 @@ impl RecordedPackage {
         let package = generate_bridged_refined(&catalog, &options, refinements, parameter_without_identifiers);
         let package = package.map_err(|error| match error {
             SchemaError::InvalidPackageName { .. } => {
-                self.unavailable(&format!("{error}\nhint: choose another name with --provider-name"))
+                self.unavailable_error(&format!("{error}\nhint: choose another name with --provider-name"))
             }
-            SchemaError::TokenCollision { first, second, token } => self.unavailable(&format!(
+            SchemaError::TokenCollision { first, second, token } => self.unavailable_error(&format!(
                 "{first} and {second} both map to the Pulumi token {token:?}\n\
                  hint: omit the one that your program does not use with --exclude"
             )),
-            other => self.unavailable(&other),
+            other => self.unavailable_error(&other),
         })?;
         Ok(ServedPackage {
             provider,
@@ -107,12 +107,12 @@ impl RecordedPackage {
         })
     }
 
-    fn unavailable(&self, reason: &dyn std::fmt::Display) -> PackageError {
+    fn unavailable_error(&self, reason: &dyn std::fmt::Display) -> PackageError {
         let title = &self.title;
         PackageError::Unavailable(format!("failed to generate a Pulumi package for the provider {title}: {reason}"))
     }
 
-    pub(super) fn options(&self, plugin: &PluginIdentity, view: &View) -> BridgedOptions {
+    pub(super) fn options(&self, plugin: &PluginIdentity, view: &PackageView) -> BridgedOptions {
         let PluginIdentity { name, version } = plugin.clone();
         BridgedOptions {
             namespace: self.namespace.clone(),

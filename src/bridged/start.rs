@@ -10,13 +10,13 @@ use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_process::children::{self, Watcher};
 use denobridge_pulumi::PackageError;
 use denobridge_registry::Environment;
-use denobridge_terraform::launch::{DEFAULT_START_LIMIT, Spawner, Started};
+use denobridge_terraform::launch::{DEFAULT_START_LIMIT, SpawnedProcess, Spawner};
 use denobridge_terraform::{ForeignProvider, LaunchError, LaunchOptions, SchemaStore, attach, launch};
 use futures::future::BoxFuture;
 
 use super::Purpose;
-use super::find::{Found, Place};
 use super::log::ProviderLog;
+use super::resolve::{ProviderLocation, ResolvedProvider};
 use crate::cache::{SchemaCache, SchemaInputs};
 
 /// Overrides the handshake timeout, in seconds. A slow disk or a virus scanner may need more than
@@ -29,18 +29,18 @@ const START_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_START_TIMEOUT";
 /// Fails if the executable does not start or is not a provider.
 pub(super) async fn start(
     call: &Call,
-    found: &Found,
+    found: &ResolvedProvider,
     purpose: Purpose,
     environment: &Environment,
     watcher: Arc<Watcher>,
 ) -> Result<ForeignProvider, PackageError> {
     let store = schema_store(call, found, purpose, environment)?;
     let started = match &found.place {
-        Place::Running(running) => attach(&found.title, running).await,
-        Place::Program(program) => {
+        ProviderLocation::Running(running) => attach(&found.title, running).await,
+        ProviderLocation::Program(program) => {
             let spawner = Arc::new(WatchedSpawner { watcher, log: Arc::clone(call.log_sink()) });
             let log = Arc::new(ProviderLog::new(Arc::clone(call.log_sink()), environment));
-            let start_limit = start_limit(environment)?;
+            let start_limit = start_timeout(environment)?;
             launch(LaunchOptions { start_limit, ..LaunchOptions::new(&found.title, program, log, spawner) }).await
         }
     };
@@ -61,12 +61,12 @@ pub(super) async fn start(
 /// The provider's entry in the schema cache, or `None` if the schema must not be cached.
 fn schema_store(
     call: &Call,
-    found: &Found,
+    found: &ResolvedProvider,
     purpose: Purpose,
     environment: &Environment,
 ) -> Result<Option<Arc<dyn SchemaStore>>, PackageError> {
-    let cache = SchemaCache::of(environment).map_err(PackageError::InvalidParameter)?;
-    let (Some(cache), Place::Program(program)) = (cache, &found.place) else { return Ok(None) };
+    let cache = SchemaCache::from_environment(environment).map_err(PackageError::InvalidParameter)?;
+    let (Some(cache), ProviderLocation::Program(program)) = (cache, &found.place) else { return Ok(None) };
     let checksums = found.checksums().to_vec();
     // The provider inherits the variables of this process, which can differ from `environment`.
     let inputs = SchemaInputs { program: program.clone(), checksums, environment: Environment::of_process() };
@@ -77,7 +77,7 @@ fn schema_store(
     Ok(Some(Arc::new(entry)))
 }
 
-pub(crate) fn start_limit(environment: &Environment) -> Result<Duration, PackageError> {
+pub(crate) fn start_timeout(environment: &Environment) -> Result<Duration, PackageError> {
     let Some(text) = environment.variable(START_TIMEOUT) else { return Ok(DEFAULT_START_LIMIT) };
     let seconds = text.parse::<u64>().ok().filter(|seconds| *seconds > 0);
     seconds.map(Duration::from_secs).ok_or_else(|| {
@@ -92,7 +92,7 @@ pub(crate) struct WatchedSpawner {
 }
 
 impl Spawner for WatchedSpawner {
-    fn spawn(&self, command: Command) -> BoxFuture<'static, io::Result<Started>> {
+    fn spawn(&self, command: Command) -> BoxFuture<'static, io::Result<SpawnedProcess>> {
         let (watcher, log) = (Arc::clone(&self.watcher), Arc::clone(&self.log));
         Box::pin(async move {
             let spawned = children::spawn(command, watcher).await?;
@@ -102,7 +102,7 @@ impl Spawner for WatchedSpawner {
                 );
                 log.log(LogLevel::Warn, "children", &message, &[]);
             }
-            Ok(Started { child: spawned.child, group: Box::new(spawned.group) })
+            Ok(SpawnedProcess { child: spawned.child, group: Box::new(spawned.group) })
         })
     }
 }
@@ -113,7 +113,8 @@ mod tests {
 
     #[test]
     fn parses_timeout_as_seconds() {
-        let limit = |text: &str| start_limit(&Environment::new([(START_TIMEOUT.to_owned(), text.to_owned())], "/work"));
+        let limit =
+            |text: &str| start_timeout(&Environment::new([(START_TIMEOUT.to_owned(), text.to_owned())], "/work"));
         assert_eq!(limit(""), Ok(DEFAULT_START_LIMIT));
         assert_eq!(limit("90"), Ok(Duration::from_secs(90)));
         for wrong in ["0", "-1", "1.5", "soon"] {

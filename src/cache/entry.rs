@@ -40,7 +40,7 @@ impl SchemaCache {
     ///
     /// # Errors
     /// Fails if the size limit is invalid.
-    pub fn of(environment: &Environment) -> Result<Option<Self>, String> {
+    pub fn from_environment(environment: &Environment) -> Result<Option<Self>, String> {
         let max_bytes = environment.variable(MAX_BYTES).map_or(Ok(DEFAULT_MAX_BYTES), |text| {
             text.parse().map_err(|_| {
                 format!(

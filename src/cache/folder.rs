@@ -24,7 +24,7 @@ impl Folder {
     /// Lists entries and unfinished writes. Other files are ignored, because the user may choose any cache folder.
     pub fn files(&self) -> io::Result<Vec<CachedFile>> {
         match fs::read_dir(&self.0) {
-            Ok(entries) => Ok(entries.flatten().filter_map(|entry| CachedFile::of(&entry)).collect()),
+            Ok(entries) => Ok(entries.flatten().filter_map(|entry| CachedFile::from_entry(&entry)).collect()),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
             Err(error) => Err(error),
         }
@@ -46,7 +46,7 @@ impl Folder {
 }
 
 impl CachedFile {
-    fn of(entry: &DirEntry) -> Option<Self> {
+    fn from_entry(entry: &DirEntry) -> Option<Self> {
         let path = entry.path();
         if !matches!(path.extension()?.to_str()?, "schema" | "json" | "tmp") {
             return None;

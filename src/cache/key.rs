@@ -43,7 +43,7 @@ impl SchemaInputs {
     pub(super) fn key(&self) -> Option<Key> {
         let resolved = self.program.canonicalize().ok()?;
         // A launcher script, a wrapper and a script package all serve a schema that is defined elsewhere.
-        if !is_native(&resolved) || Sidecar::beside(Some(&self.program), Some(&resolved)).ok()?.is_some() {
+        if !is_native(&resolved) || Sidecar::locate(Some(&self.program), Some(&resolved)).ok()?.is_some() {
             return None;
         }
         let variables: Vec<_> = variables::relevant(&self.environment).collect();

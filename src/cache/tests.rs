@@ -57,7 +57,7 @@ impl Fixture {
     fn try_entry(&self) -> Option<Entry> {
         let (program, checksums) = (self.path(self.program), self.checksums.clone());
         let inputs = SchemaInputs { program, checksums, environment: self.environment() };
-        SchemaCache::of(&self.environment()).unwrap()?.entry(inputs, Arc::clone(Call::new().log_sink()))
+        SchemaCache::from_environment(&self.environment()).unwrap()?.entry(inputs, Arc::clone(Call::new().log_sink()))
     }
 
     fn entry(&self) -> Entry {
@@ -65,7 +65,7 @@ impl Fixture {
     }
 
     /// Stores a schema of six bytes.
-    fn saved(&self) -> Entry {
+    fn saved_entry(&self) -> Entry {
         let entry = self.entry();
         entry.save(&[b"sch", b"ema"]);
         assert_eq!(read(&entry).as_deref(), Some("schema"));
@@ -73,7 +73,7 @@ impl Fixture {
     }
 
     fn hits_after(&mut self, change: impl FnOnce(&mut Self)) -> bool {
-        self.saved();
+        self.saved_entry();
         change(self);
         self.entry().open().is_some()
     }
@@ -158,7 +158,7 @@ fn skips_launchers_and_sidecar_executables() {
     for (file, content) in [(PROGRAM, "#!/bin/sh"), ("real/x.denobridge.json", "{}"), ("linked/x.denobridge.json", "")]
     {
         for fixture in [Fixture::local(), Fixture::installed()] {
-            fixture.saved();
+            fixture.saved_entry();
             fixture.write(file, content);
             assert!(fixture.try_entry().is_none(), "{file}");
         }
@@ -168,7 +168,7 @@ fn skips_launchers_and_sidecar_executables() {
 #[test]
 fn skips_provider_changed_during_startup() {
     let fixture = Fixture::local();
-    let entry = fixture.saved();
+    let entry = fixture.saved_entry();
     fixture.write(PROGRAM, "\x7fELF rebuilt");
     assert_eq!(read(&entry), None);
     entry.save(&[b"rebuilt"]);
@@ -178,12 +178,12 @@ fn skips_provider_changed_during_startup() {
 #[test]
 fn invalidation_covers_all_environments() {
     let mut fixture = Fixture::installed();
-    let other_provider = fixture.saved();
+    let other_provider = fixture.saved_entry();
     fixture.checksums.clear();
-    let other_environment = fixture.saved();
-    let mut entry = fixture.set("FLAG", "1").saved();
+    let other_environment = fixture.saved_entry();
+    let mut entry = fixture.set("FLAG", "1").saved_entry();
     entry.invalidate();
-    fixture.saved();
+    fixture.saved_entry();
     assert_eq!([other_provider, other_environment, entry].map(|entry| entry.open().is_some()), [true, false, false]);
 }
 
@@ -191,14 +191,14 @@ fn invalidation_covers_all_environments() {
 fn evicts_least_recently_used_files() {
     let mut fixture = Fixture::local();
     fixture.set(MAX_BYTES, "12");
-    let [used, unused] = ["1", "2"].map(|value| fixture.set("FLAG", value).saved());
+    let [used, unused] = ["1", "2"].map(|value| fixture.set("FLAG", value).saved_entry());
     let abandoned = used.path().with_extension("tmp");
     fs::write(&abandoned, "s").unwrap();
     for (path, seconds) in [(&used.path(), 1), (&unused.path(), 2), (&abandoned, 3)] {
         set_modified(path, seconds);
     }
     used.open().unwrap();
-    let new = fixture.set("FLAG", "3").saved();
+    let new = fixture.set("FLAG", "3").saved_entry();
     let oversized = fixture.set("FLAG", "4").entry();
     oversized.save(&[&[0; 13]]);
     assert_eq!([used, unused, new, oversized].map(|entry| entry.path().exists()), [true, false, true, false]);
@@ -209,7 +209,7 @@ fn evicts_least_recently_used_files() {
 fn handles_zero_and_invalid_limits() {
     let mut fixture = Fixture::local();
     assert!(fixture.set(MAX_BYTES, "0").try_entry().is_none());
-    let error = SchemaCache::of(&fixture.set(MAX_BYTES, "1GB").environment()).err().unwrap();
+    let error = SchemaCache::from_environment(&fixture.set(MAX_BYTES, "1GB").environment()).err().unwrap();
     assert!(error.starts_with(&format!("invalid {MAX_BYTES}: expected a number of bytes, found \"1GB\"")), "{error}");
 }
 
@@ -243,7 +243,7 @@ fn concurrent_writers_never_expose_partial_entry() {
 #[test]
 fn clean_keeps_open_and_unrelated_files() {
     let fixture = Fixture::local();
-    let entry = fixture.saved();
+    let entry = fixture.saved_entry();
     let open = entry.open().unwrap();
     fixture.write(&format!("cache/descriptions/{}.json", Sum::of(b"")), "[]");
     let spared = ["cache/notes.txt", "cache/schemas/mine.json", "cache/deno/v2.1.4/deno"];

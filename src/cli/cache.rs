@@ -24,7 +24,7 @@ enum Command {
 
 /// Runs the subcommand.
 pub fn run(arguments: &Arguments) -> ExitCode {
-    super::tell(report(&arguments.command))
+    super::print_outcome(report(&arguments.command))
 }
 
 fn report(command: &Command) -> Result<String, String> {

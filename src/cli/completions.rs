@@ -16,5 +16,5 @@ pub struct Arguments {
 pub fn run(arguments: &Arguments, mut command: Command) -> ExitCode {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut command, "denobridge", &mut script);
-    super::tell(String::from_utf8(script))
+    super::print_outcome(String::from_utf8(script))
 }

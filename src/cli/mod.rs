@@ -85,7 +85,7 @@ enum Command {
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
     if let Some((program, rest)) = arguments.split_first()
-        && let Some(shim) = run::Shim::of(program.as_ref())
+        && let Some(shim) = run::Shim::detect(program.as_ref())
     {
         return block_on(run::run_shim(shim, rest.to_vec()));
     }
@@ -96,7 +96,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
             // clap also returns help and version as errors, each with its own stream and exit code.
             let _ = error.print();
             if is_run && error.use_stderr() {
-                return ExitCode::from(run::NOT_STARTED);
+                return ExitCode::from(run::EXIT_SETUP_FAILED);
             }
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
@@ -124,7 +124,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
 }
 
 /// Prints a command's report or error.
-fn tell(outcome: Result<String, impl std::fmt::Display>) -> ExitCode {
+fn print_outcome(outcome: Result<String, impl std::fmt::Display>) -> ExitCode {
     match outcome {
         Ok(report) => {
             print!("{report}");

@@ -18,20 +18,20 @@ pub fn provider_path(folder: &Path, name: &str, version: &str) -> PathBuf {
 
 /// How the executable was installed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Placed {
+pub enum Placement {
     /// A symbolic link was created.
     Linked,
     /// The file was copied.
     Copied,
     /// The destination already resolves to the executable, or is an identical copy.
-    AlreadyThere,
+    Unchanged,
 }
 
 /// Installs `program` at `file`. Replaces an existing file or link, but not a folder.
 ///
 /// # Errors
 /// Returns file system errors.
-pub fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placed> {
+pub fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placement> {
     let there = match fs::symlink_metadata(file) {
         Ok(there) if there.is_dir() => return Err(Error::new(ErrorKind::AlreadyExists, "the destination is a folder")),
         Ok(_) => true,
@@ -39,20 +39,20 @@ pub fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placed> {
         Err(error) => return Err(error),
     };
     let copy = copy || cfg!(windows);
-    if there && if copy { is_copy(program, file) } else { same(program, file) } {
-        return Ok(Placed::AlreadyThere);
+    if there && if copy { is_copy(program, file) } else { is_same_file(program, file) } {
+        return Ok(Placement::Unchanged);
     }
     let folder = file.parent().unwrap_or(Path::new("."));
     fs::create_dir_all(folder)?;
     if copy {
-        return copy_atomically(program, file).map(|()| Placed::Copied);
+        return copy_atomically(program, file).map(|()| Placement::Copied);
     }
     tempfile::Builder::new().make_in(folder, |temporary| link(program, temporary))?.persist(file)?;
-    Ok(Placed::Linked)
+    Ok(Placement::Linked)
 }
 
 /// Whether the file is the program itself, or a link to it.
-fn same(program: &Path, file: &Path) -> bool {
+fn is_same_file(program: &Path, file: &Path) -> bool {
     matches!((fs::canonicalize(program), fs::canonicalize(file)), (Ok(program), Ok(file)) if program == file)
 }
 
@@ -86,12 +86,12 @@ mod tests {
         fs::write(&other, "two").unwrap();
         let plugins = folder.path().join("a/b");
         let file = plugins.join("plugin");
-        assert_eq!(place(&program, &file, false).unwrap(), Placed::Linked);
-        assert_eq!(place(&program, &file, false).unwrap(), Placed::AlreadyThere);
-        assert_eq!(place(&other, &file, false).unwrap(), Placed::Linked);
+        assert_eq!(place(&program, &file, false).unwrap(), Placement::Linked);
+        assert_eq!(place(&program, &file, false).unwrap(), Placement::Unchanged);
+        assert_eq!(place(&other, &file, false).unwrap(), Placement::Linked);
         assert_eq!(fs::read_to_string(&file).unwrap(), "two");
-        assert_eq!(place(&program, &file, true).unwrap(), Placed::Copied);
-        assert_eq!(place(&program, &file, true).unwrap(), Placed::AlreadyThere);
+        assert_eq!(place(&program, &file, true).unwrap(), Placement::Copied);
+        assert_eq!(place(&program, &file, true).unwrap(), Placement::Unchanged);
         assert!(!fs::symlink_metadata(&file).unwrap().is_symlink());
         assert_eq!(fs::read_to_string(&file).unwrap(), "one");
         // The link is replaced, not what it leads to.
@@ -105,7 +105,7 @@ mod tests {
         let (program, file) = (folder.path().join("program"), folder.path().join("plugin"));
         fs::write(&program, "one").unwrap();
         link(Path::new("nowhere"), &file).unwrap();
-        assert_eq!(place(&program, &file, false).unwrap(), Placed::Linked);
+        assert_eq!(place(&program, &file, false).unwrap(), Placement::Linked);
         fs::remove_file(&file).unwrap();
         fs::create_dir(&file).unwrap();
         assert_eq!(place(&program, &file, false).unwrap_err().to_string(), "the destination is a folder");

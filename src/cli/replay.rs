@@ -39,13 +39,13 @@ async fn replay(arguments: &Arguments) -> Result<bool, String> {
         Contents::Ours(processes) => {
             for (index, process) in processes.iter().enumerate() {
                 println!("process {} of {}, for {}:", index + 1, processes.len(), process.tool);
-                let unused = recording::play(process, |call| counts.tell(&call)).await?;
+                let unused = recording::play(process, |call| counts.report(&call)).await?;
                 print_unused(unused);
             }
         }
         Contents::GoLog(log) => {
             println!("Go bridge log (provider protocol {}):", log.protocol);
-            let unused = recording::play_log(log, |call| counts.tell(&call)).await?;
+            let unused = recording::play_log(log, |call| counts.report(&call)).await?;
             print_unused(unused);
         }
     }
@@ -66,17 +66,17 @@ struct Counts {
 }
 
 impl Counts {
-    fn tell(&mut self, call: &CallOutcome) {
+    fn report(&mut self, call: &CallOutcome) {
         match call.outcome {
             Outcome::NotPlayed => {}
             Outcome::Same if call.unknown.is_empty() => self.same += 1,
             _ => self.different += 1,
         }
-        print!("{}", described(call));
+        print!("{}", describe_outcome(call));
     }
 }
 
-fn described(CallOutcome { procedure, about, unknown, outcome }: &CallOutcome) -> String {
+fn describe_outcome(CallOutcome { procedure, about, unknown, outcome }: &CallOutcome) -> String {
     let word = match outcome {
         Outcome::NotPlayed => "skipped",
         Outcome::Same if unknown.is_empty() => "same",

@@ -19,5 +19,5 @@ pub struct Arguments {
 
 /// Serves until interrupted.
 pub async fn run(Arguments { debug: _, address }: Arguments) -> ExitCode {
-    super::tell(plugins::serve_terraform_debug_at(address).await.map(|()| String::new()))
+    super::print_outcome(plugins::serve_terraform_debug_at(address).await.map(|()| String::new()))
 }

@@ -57,9 +57,9 @@ impl Launcher for ProcessLauncher {
             };
             command.current_dir(&integration.directory);
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-            command.env_clear().envs(environment_of(&integration, std::env::vars_os().collect()));
+            command.env_clear().envs(build_environment(&integration, std::env::vars_os().collect()));
             if let Program::Script { permissions, .. } = &integration.program {
-                permissions_of(permissions).hide_denied_variables(&mut command).await;
+                parse_permissions(permissions).hide_denied_variables(&mut command).await;
             }
             let name = command.get_program().to_string_lossy().into_owned();
             let spawned = children::spawn(command, watcher).await;
@@ -90,7 +90,7 @@ fn program(words: &[String], directory: &Path) -> io::Result<Command> {
 /// Builds the Deno command in the same way as for provider scripts.
 fn script(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io::Result<Command> {
     let location = Location::parse(script, directory)?;
-    let permissions = permissions_of(permissions);
+    let permissions = parse_permissions(permissions);
     permissions.validate(directory).map_err(io::Error::other)?;
     let mut command = Command::new(deno);
     command.args(script_arguments(Mode::Run, &location, &ConfigurationFile::Discovered, &permissions, directory)?);
@@ -98,7 +98,7 @@ fn script(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io
 }
 
 /// Parses `"all"`, `"none"`, a list of grants, or a table.
-fn permissions_of(given: &Json) -> Permissions {
+fn parse_permissions(given: &Json) -> Permissions {
     let list = |entries: &Json| {
         let entries = entries.as_array().into_iter().flatten();
         entries.filter_map(Json::as_str).map(str::to_owned).collect()
@@ -116,10 +116,10 @@ fn permissions_of(given: &Json) -> Permissions {
 
 /// Builds the process's environment. Deno always receives the variables that it needs, even with an allowlist, because a
 /// script cannot read them without permission.
-fn environment_of(integration: &Integration, ours: Vec<(OsString, OsString)>) -> BTreeMap<OsString, OsString> {
+fn build_environment(integration: &Integration, ours: Vec<(OsString, OsString)>) -> BTreeMap<OsString, OsString> {
     let mut needed = BTreeMap::new();
     if matches!(integration.program, Program::Script { .. }) && integration.environment.only.is_some() {
-        needed.extend(ours.iter().filter(|(name, _)| environment::is_needed(name)).cloned());
+        needed.extend(ours.iter().filter(|(name, _)| environment::is_required(name)).cloned());
     }
     needed.extend(integration.environment.of(ours));
     needed
@@ -187,7 +187,7 @@ mod tests {
         let names = |program, only: Option<&[&str]>| {
             let mut integration = integration(program, Path::new("/d"));
             integration.environment.only = only.map(|only| only.iter().map(|name| (*name).to_owned()).collect());
-            let names = environment_of(&integration, ours()).into_keys();
+            let names = build_environment(&integration, ours()).into_keys();
             names.map(|name| name.into_string().unwrap()).collect::<Vec<_>>().join(" ")
         };
         let script = || Program::Script { script: "s.ts".into(), permissions: json!("none") };

@@ -1,8 +1,8 @@
 //! Loads integrations, attaches them to this process's providers, and shuts them down.
 
+mod configured;
+mod fail_closed;
 mod launcher;
-mod named;
-mod refusal;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,28 +15,30 @@ use denobridge_core::recording::Recorder;
 use denobridge_integrations::configuration::{Configuration, ConfigurationFile, Discovery, Search};
 use denobridge_integrations::process::Limits;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
-use denobridge_integrations::run::{HostProcess, RunFolder};
-use denobridge_integrations::wrapper::{Endpoint, PATIENCE};
-use denobridge_integrations::{Engine, EngineOptions, Hooks, HooksOptions, Integrated, RunSecrets, WithinOptions};
+use denobridge_integrations::run_state::{HostProcess, RunFolder};
+use denobridge_integrations::supervisor::{Endpoint, PATIENCE};
+use denobridge_integrations::{
+    Engine, EngineOptions, Hooks, HooksOptions, Integrated, RemoteEngineOptions, RunSecrets,
+};
 use parking_lot::Mutex;
 use tokio::time::timeout;
 
 use crate::identity::VERSION;
 use denobridge_process::children::Watcher;
 
+pub(crate) use configured::{ConfiguredIntegrations, ConfiguredLayer};
+use fail_closed::FailClosed;
 pub use launcher::ProcessLauncher;
-pub(crate) use named::{Named, NamedFiles};
-use refusal::Refusal;
 
 /// The shutdown timeout after the host was killed.
-const ORPHAN_LIMIT: Duration = Duration::from_secs(1);
+const ORPHAN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The default heartbeat timeout for `denobridge run`.
-const DEFAULT_PATIENCE: Duration = Duration::from_secs(10);
+const DEFAULT_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Parses the heartbeat timeout from its environment variable.
-fn patience(variable: Option<&str>) -> Result<Duration, String> {
-    let Some(text) = variable.filter(|text| !text.is_empty()) else { return Ok(DEFAULT_PATIENCE) };
+fn heartbeat_timeout(variable: Option<&str>) -> Result<Duration, String> {
+    let Some(text) = variable.filter(|text| !text.is_empty()) else { return Ok(DEFAULT_HEARTBEAT_TIMEOUT) };
     let seconds = text.parse::<u64>().ok().filter(|seconds| *seconds > 0);
     let seconds = seconds.ok_or_else(|| format!("invalid {PATIENCE}: expected a positive integer, found {text:?}"))?;
     Ok(Duration::from_secs(seconds))
@@ -75,11 +77,11 @@ impl Integrations {
             Ok(Discovery::File(file)) => Ok(file),
             Err(several) => Err(several.to_string()),
         };
-        Some(Self::of(kind, file))
+        Some(Self::from_file(kind, file))
     }
 
     /// Loads the integrations in `file`, or stores the error.
-    fn of(kind: HostKind, file: Result<PathBuf, String>) -> Arc<Self> {
+    fn from_file(kind: HostKind, file: Result<PathBuf, String>) -> Arc<Self> {
         let directory = std::env::current_dir().unwrap_or_default();
         let host = HostProcess::of_process();
         let engine = file.and_then(|file| ConfigurationFile::read(&file).map_err(|errors| errors.to_string()));
@@ -90,10 +92,10 @@ impl Integrations {
             let around = around.map_err(|error| format!("failed to read the address of `denobridge run`: {error}"))?;
             Ok(match around {
                 Some(endpoint) => {
-                    let (host, patience) = (host.clone(), patience(std::env::var(PATIENCE).ok().as_deref())?);
+                    let (host, patience) = (host.clone(), heartbeat_timeout(std::env::var(PATIENCE).ok().as_deref())?);
                     Engine::within_with_report(
                         endpoint,
-                        WithinOptions { configuration, run, host, kind, patience },
+                        RemoteEngineOptions { configuration, run, host, kind, patience },
                         report,
                     )
                 }
@@ -105,7 +107,7 @@ impl Integrations {
     }
 
     /// Wraps a provider with hooks. If the integrations failed to load, the wrapped provider fails to configure.
-    pub(crate) fn around(
+    pub(crate) fn wrap_provider(
         &self,
         provider: Arc<dyn Provider>,
         address: &str,
@@ -121,12 +123,12 @@ impl Integrations {
                 };
                 Arc::new(Layered(Integrated::new(provider, hooks)))
             }
-            Err(reason) => Arc::new(Layered(Refusal::new(provider, Arc::clone(reason)))),
+            Err(reason) => Arc::new(Layered(FailClosed::new(provider, Arc::clone(reason)))),
         }
     }
 
     /// Whether any integration needs destroy plans, which providers must opt in to.
-    pub(crate) fn wants_plans_of_deletions(&self) -> bool {
+    pub(crate) fn needs_destroy_plans(&self) -> bool {
         let hooks = self.hooks.lock();
         hooks.iter().any(|hooks| hooks.wants_plans_of_deletions())
     }
@@ -150,7 +152,7 @@ impl Integrations {
 
     /// Completes open stages and shuts down the integrations. Later calls do nothing. If the host has exited, a short
     /// timeout applies regardless of `reason`.
-    pub(crate) async fn end(&self, reason: ShutdownReason) {
+    pub(crate) async fn shutdown(&self, reason: ShutdownReason) {
         if self.has_ended.swap(true, Ordering::SeqCst) {
             return;
         }
@@ -168,7 +170,7 @@ impl Integrations {
         };
         if is_orphaned {
             // Remaining children are killed when this process exits.
-            let _ = timeout(ORPHAN_LIMIT, end).await;
+            let _ = timeout(ORPHAN_TIMEOUT, end).await;
         } else {
             end.await;
         }
@@ -181,11 +183,14 @@ mod tests {
 
     #[test]
     fn parses_heartbeat_timeout_as_seconds() {
-        assert_eq!((patience(None), patience(Some(""))), (Ok(DEFAULT_PATIENCE), Ok(DEFAULT_PATIENCE)));
-        assert_eq!(patience(Some("90")), Ok(Duration::from_secs(90)));
+        assert_eq!(
+            (heartbeat_timeout(None), heartbeat_timeout(Some(""))),
+            (Ok(DEFAULT_HEARTBEAT_TIMEOUT), Ok(DEFAULT_HEARTBEAT_TIMEOUT))
+        );
+        assert_eq!(heartbeat_timeout(Some("90")), Ok(Duration::from_secs(90)));
         for wrong in ["0", "-1", "1.5", "soon"] {
             assert!(
-                patience(Some(wrong))
+                heartbeat_timeout(Some(wrong))
                     .unwrap_err()
                     .starts_with("invalid DENOBRIDGE_RUN_TIMEOUT: expected a positive integer"),
                 "{wrong}"

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use denobridge_core::Call;
-use denobridge_integrations::run::CommandFolder;
+use denobridge_integrations::run_state::CommandFolder;
 use denobridge_pulumi::{LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage};
 use denobridge_registry::Environment;
 use denobridge_sdk_gen::Package;
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::Source;
 use crate::identity::PluginIdentity;
 use crate::layers::Layers;
-use crate::typed::Release;
+use crate::script_package::Release;
 
 const KIND: &str = "package";
 
@@ -66,7 +66,7 @@ impl PackageRecord {
 }
 
 /// A source that records each package that it resolves.
-pub(crate) struct Recording {
+pub(crate) struct RecordingSource {
     pub inner: Arc<dyn PackageSource>,
     pub folder: CommandFolder,
     pub plugin: PluginIdentity,
@@ -75,7 +75,7 @@ pub(crate) struct Recording {
 }
 
 #[async_trait]
-impl PackageSource for Recording {
+impl PackageSource for RecordingSource {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
         let served = self.inner.resolve(call, parameter.clone()).await?;
         let parameter = match parameter {

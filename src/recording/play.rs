@@ -7,17 +7,17 @@ use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaRespo
 use denobridge_core::recording::{Difference, differences};
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{LifecycleOptions, Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
-use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 use denobridge_terraform::recording::go_log::Log;
 use denobridge_terraform::recording::replay;
-use denobridge_terraform::recording::{Host, Tape, Unknown, recorded_schema};
+use denobridge_terraform::recording::{Host, Tape, UnmatchedRequest, recorded_schema};
 use serde_json::{Value as Json, json};
 
 use super::read::Process;
 use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage};
 use crate::lifecycle_flags::Order;
 use crate::packages::{VERSION, lifecycle_flags, scripts_package};
-use crate::typed::RecordedScripts;
+use crate::script_package::RecordedScripts;
 
 /// The result of replaying one host call.
 #[derive(Debug)]
@@ -27,7 +27,7 @@ pub struct CallOutcome {
     /// The resource or other subject of the call.
     pub about: String,
     /// Provider requests that are not in the recording.
-    pub unknown: Vec<Unknown>,
+    pub unknown: Vec<UnmatchedRequest>,
     /// The comparison with the recorded response.
     pub outcome: Outcome,
 }
@@ -44,7 +44,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    fn of(differences: Option<Vec<Difference>>) -> Self {
+    fn from_differences(differences: Option<Vec<Difference>>) -> Self {
         match differences {
             None => Self::NotPlayed,
             Some(found) if found.is_empty() => Self::Same,
@@ -92,25 +92,30 @@ async fn play_terraform(
             procedure: call.procedure.clone(),
             about: call.resource.clone().unwrap_or_default(),
             unknown: tape.take_unknown(),
-            outcome: Outcome::of(asked),
+            outcome: Outcome::from_differences(asked),
         });
     }
     Ok(tape.unused())
 }
 
 async fn play_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(CallOutcome)) -> Result<usize, String> {
-    let plugin = process.plugin.clone().unwrap_or_else(this_plugin);
+    let plugin = process.plugin.clone().unwrap_or_else(current_plugin);
     let options = Options::new(&plugin.name, &plugin.version, None);
     let (package, scripts) = (process.package.clone(), process.scripts.clone());
-    let source =
-        Arc::new(Recorded { plugin, package, scripts, creates_first: process.creates_first, tape: Arc::clone(&tape) });
+    let source = Arc::new(ReplaySource {
+        plugin,
+        package,
+        scripts,
+        creates_first: process.creates_first,
+        tape: Arc::clone(&tape),
+    });
     let player = Player::new(options, source);
     for call in &process.door {
         let mut played = player.play(&call.procedure, &call.request).await;
         let mut unknown = tape.take_unknown();
         if call.procedure == "Delete" && !unknown.is_empty() {
             // Recordings of 0.1.0 lack the reads that protect a replacement. A Delete outside a deployment skips them.
-            played = player.play(&call.procedure, &without(&call.request, "resource_status_token")).await;
+            played = player.play(&call.procedure, &without_field(&call.request, "resource_status_token")).await;
             unknown = tape.take_unknown();
         }
         let played = played.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
@@ -118,13 +123,13 @@ async fn play_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(Ca
             procedure: call.procedure.clone(),
             about: call.about.clone(),
             unknown,
-            outcome: Outcome::of(played.map(|answer| compared(&call.answer, &answer))),
+            outcome: Outcome::from_differences(played.map(|answer| compare_responses(&call.answer, &answer))),
         });
     }
     Ok(tape.unused())
 }
 
-fn without(message: &Json, field: &str) -> Json {
+fn without_field(message: &Json, field: &str) -> Json {
     let mut message = message.clone();
     if let Some(fields) = message.as_object_mut() {
         fields.shift_remove(field);
@@ -132,11 +137,11 @@ fn without(message: &Json, field: &str) -> Json {
     message
 }
 
-fn compared(recorded: &Result<Json, Json>, now: &Result<Json, Json>) -> Vec<Difference> {
+fn compare_responses(recorded: &Result<Json, Json>, now: &Result<Json, Json>) -> Vec<Difference> {
     let as_one = |answer: &Result<Json, Json>| match answer {
         // Recordings of 0.1.0 have no replacement order for an unchanged resource.
         Ok(response) if response["changes"] == "DIFF_NONE" => {
-            json!({"response": without(response, "deleteBeforeReplace")})
+            json!({"response": without_field(response, "deleteBeforeReplace")})
         }
         Ok(response) => json!({"response": response}),
         Err(error) => json!({"error": error}),
@@ -156,7 +161,7 @@ fn is_compatible_schema_change(difference: &Difference) -> bool {
         }
 }
 
-fn this_plugin() -> PluginIdentity {
+fn current_plugin() -> PluginIdentity {
     PluginIdentity { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned() }
 }
 
@@ -178,7 +183,7 @@ async fn tape(process: &Process) -> Result<Tape, String> {
 }
 
 /// Resolves the recorded packages, backed by recorded responses.
-struct Recorded {
+struct ReplaySource {
     plugin: PluginIdentity,
     package: Option<RecordedPackage>,
     scripts: Option<RecordedScripts>,
@@ -187,7 +192,7 @@ struct Recorded {
 }
 
 #[async_trait]
-impl PackageSource for Recorded {
+impl PackageSource for ReplaySource {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
         if parameter == Parameter::None && self.plugin.name == PROVIDER_NAME {
             let schema = embedded_schema().await.map_err(PackageError::Unavailable)?;
@@ -216,7 +221,7 @@ impl PackageSource for Recorded {
 }
 
 async fn embedded_schema() -> Result<GetProviderSchemaResponse, String> {
-    let provider = scripted::provider(ScriptedOptions { runtime: Runtime::default(), deno: None });
+    let provider = generic::provider(ScriptedOptions { runtime: Runtime::default(), deno: None });
     let provider = provider.map_err(|error| error.to_string())?;
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await;
     schema.map_err(|error| error.to_string())

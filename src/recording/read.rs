@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use denobridge_core::recording::FORMAT;
 use denobridge_terraform::recording::go_log::{self, Log};
-use denobridge_terraform::recording::{Answer, RecordedCall};
+use denobridge_terraform::recording::{RecordedCall, RecordedResponse};
 use serde_json::Value as Json;
 use thiserror::Error;
 
 use crate::bridged::{PluginIdentity, RecordedPackage};
-use crate::typed::RecordedScripts;
+use crate::script_package::RecordedScripts;
 
 /// An error while parsing a recording.
 #[derive(Debug, Error)]
@@ -65,12 +65,12 @@ pub struct Process {
     /// Calls to the provider.
     pub seam: Vec<RecordedCall>,
     /// Calls from the Pulumi engine.
-    pub door: Vec<DoorCall>,
+    pub door: Vec<EngineCall>,
 }
 
 /// A call from the Pulumi engine.
 #[derive(Clone, Debug)]
-pub struct DoorCall {
+pub struct EngineCall {
     /// The sequence number within the process, in start order.
     pub number: u64,
     /// The RPC name.
@@ -125,11 +125,11 @@ impl Reader {
         let number = || json["call"].as_u64().ok_or_else(|| wrong("missing or invalid field `call`"));
         match json["kind"].as_str() {
             Some("process") => {
-                process.tool = text_of(json, "tool");
+                process.tool = string_field(json, "tool");
                 let plugin = json.get("plugin").filter(|plugin| plugin.is_object());
                 process.plugin = plugin.map(|plugin| PluginIdentity {
-                    name: text_of(plugin, "name"),
-                    version: text_of(plugin, "version"),
+                    name: string_field(plugin, "name"),
+                    version: string_field(plugin, "version"),
                 });
             }
             Some("package") => {
@@ -142,7 +142,7 @@ impl Reader {
             }
             Some("create-first") => process.creates_first = true,
             Some("schema") => {
-                process.schemas.insert(text_of(json, "procedure"), json["response"].clone());
+                process.schemas.insert(string_field(json, "procedure"), json["response"].clone());
             }
             Some("door") => process.door.push(engine_call(number()?, json)),
             Some("seam") => {
@@ -171,15 +171,15 @@ impl Reader {
     }
 }
 
-fn text_of(json: &Json, name: &str) -> String {
+fn string_field(json: &Json, name: &str) -> String {
     json[name].as_str().unwrap_or_default().to_owned()
 }
 
-fn engine_call(number: u64, json: &Json) -> DoorCall {
+fn engine_call(number: u64, json: &Json) -> EngineCall {
     let about = ["subject", "resource"].iter().find_map(|name| json[*name].as_str());
-    DoorCall {
+    EngineCall {
         number,
-        procedure: text_of(json, "procedure"),
+        procedure: string_field(json, "procedure"),
         about: about.unwrap_or_default().to_owned(),
         request: json["request"].clone(),
         answer: match json.get("error") {
@@ -191,13 +191,13 @@ fn engine_call(number: u64, json: &Json) -> DoorCall {
 
 fn provider_call(json: &Json) -> RecordedCall {
     RecordedCall {
-        procedure: text_of(json, "procedure"),
+        procedure: string_field(json, "procedure"),
         resource: json["resource"].as_str().map(str::to_owned),
         request: json["request"].clone(),
         encoded: None,
         answer: match json.get("error") {
-            Some(error) => Answer::Error(error.clone()),
-            None => Answer::Readable(json["response"].clone()),
+            Some(error) => RecordedResponse::Error(error.clone()),
+            None => RecordedResponse::Readable(json["response"].clone()),
         },
     }
 }

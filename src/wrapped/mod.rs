@@ -17,14 +17,14 @@ use denobridge_core::Call;
 use denobridge_integrations::protocol::HostKind;
 use denobridge_process::children::Watcher;
 use denobridge_registry::Environment;
-use denobridge_terraform::{LaunchOptions, TapError, TapOptions, tap};
+use denobridge_terraform::{LaunchOptions, ProxyError, ProxyOptions, proxy};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::bridged::{WatchedSpawner, start_limit};
+use crate::bridged::{WatchedSpawner, start_timeout};
 use crate::layers::{Layers, LayersError};
-use crate::sidecar::{FORM, Sidecar, SidecarError};
-use observer::Around;
+use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
+use observer::LayerObserver;
 
 /// A provider that denobridge proxies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,7 +39,7 @@ pub struct Wrapped {
 
 /// The content of a wrapper's sidecar file.
 #[derive(Serialize, Deserialize)]
-struct Written {
+struct SidecarContent {
     form: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     wraps: Option<Wrapped>,
@@ -50,7 +50,7 @@ struct Written {
 pub enum WrapError {
     /// The provider or the proxy failed to start.
     #[error(transparent)]
-    Tap(#[from] TapError),
+    Tap(#[from] ProxyError),
     /// A layer could not be set up.
     #[error(transparent)]
     Layers(#[from] LayersError),
@@ -65,7 +65,7 @@ impl Wrapped {
     /// # Errors
     /// Fails if the sidecar file is unreadable or invalid.
     pub fn of_process() -> Result<Option<Self>, SidecarError> {
-        Self::of(Sidecar::of_process()?)
+        Self::from_sidecar(Sidecar::for_current_process()?)
     }
 
     /// The provider that `program` wraps, if any.
@@ -73,12 +73,12 @@ impl Wrapped {
     /// # Errors
     /// Fails if the sidecar file is unreadable or invalid.
     pub fn behind(program: &Path) -> Result<Option<Self>, SidecarError> {
-        Self::of(Sidecar::beside(Some(program), None)?)
+        Self::from_sidecar(Sidecar::locate(Some(program), None)?)
     }
 
-    fn of(sidecar: Option<Sidecar>) -> Result<Option<Self>, SidecarError> {
+    fn from_sidecar(sidecar: Option<Sidecar>) -> Result<Option<Self>, SidecarError> {
         match sidecar {
-            Some(sidecar) => Ok(sidecar.read::<Written>()?.wraps),
+            Some(sidecar) => Ok(sidecar.read::<SidecarContent>()?.wraps),
             None => Ok(None),
         }
     }
@@ -86,7 +86,7 @@ impl Wrapped {
     /// The content of the sidecar file, with a trailing newline.
     #[must_use]
     pub fn sidecar(&self) -> String {
-        let written = Written { form: FORM, wraps: Some(self.clone()) };
+        let written = SidecarContent { form: FORMAT_VERSION, wraps: Some(self.clone()) };
         // The content consists of strings, which always serialize.
         serde_json::to_string_pretty(&written).unwrap_or_default() + "\n"
     }
@@ -104,15 +104,15 @@ impl Wrapped {
 /// Fails if the provider or the proxy cannot start.
 pub async fn serve(wrapped: Wrapped) -> Result<(), WrapError> {
     let environment = Environment::of_process();
-    let start_limit = start_limit(&environment).map_err(|error| WrapError::Setting(error.to_string()))?;
+    let start_limit = start_timeout(&environment).map_err(|error| WrapError::Setting(error.to_string()))?;
     // The provider's output is forwarded to the host unchanged, so nothing is logged here.
     let silent = Arc::clone(Call::new().log_sink());
     let spawner = Arc::new(WatchedSpawner { watcher: Watcher::shared(), log: Arc::clone(&silent) });
     let title = format!("{} {}", wrapped.address, wrapped.version);
     let launch = LaunchOptions { start_limit, ..LaunchOptions::new(title, &wrapped.program, silent, spawner) };
     let provider_type = wrapped.provider_type().to_owned();
-    let observer = Around::observer(Layers::of_process(HostKind::Terraform, None)?, &wrapped.address);
-    Ok(tap(TapOptions { provider_type, launch, observer }).await?)
+    let observer = LayerObserver::observer(Layers::of_process(HostKind::Terraform, None)?, &wrapped.address);
+    Ok(proxy(ProxyOptions { provider_type, launch, observer }).await?)
 }
 
 #[cfg(test)]

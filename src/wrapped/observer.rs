@@ -10,12 +10,12 @@ use denobridge_terraform::Observer;
 use crate::layers::Layers;
 
 /// Passes proxied calls through the layers.
-pub(super) struct Around {
+pub(super) struct LayerObserver {
     layers: Layers,
     address: String,
 }
 
-impl Around {
+impl LayerObserver {
     /// Returns `None` if no layer is enabled, so that the proxy does not decode messages.
     pub(super) fn observer(layers: Layers, address: &str) -> Option<Arc<dyn Observer>> {
         layers.announce(address);
@@ -25,7 +25,7 @@ impl Around {
 }
 
 #[async_trait]
-impl Observer for Around {
+impl Observer for LayerObserver {
     fn mount(&self, provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
         self.layers.around(provider, &self.address)
     }

@@ -88,10 +88,10 @@ impl DevOverride {
     /// The executable's path is unknown, or its name does not match the address.
     pub fn of_this_program(address: impl Into<String>) -> Result<Self, InstallError> {
         let failed = |source| InstallError::File { path: PathBuf::from("current executable"), source };
-        Self::of_program(address.into(), &std::env::current_exe().map_err(failed)?)
+        Self::from_program(address.into(), &std::env::current_exe().map_err(failed)?)
     }
 
-    fn of_program(address: String, program: &Path) -> Result<Self, InstallError> {
+    fn from_program(address: String, program: &Path) -> Result<Self, InstallError> {
         let expected = address.rsplit('/').next().unwrap_or_default().to_owned();
         let found = program.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let named = found.strip_prefix("terraform-provider-").and_then(|rest| rest.strip_prefix(expected.as_str()));
@@ -148,7 +148,7 @@ pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallEr
         }
         Err(error) => return Err(failed(error)),
     };
-    let Some(mut entries) = entries(&existing) else {
+    let Some(mut entries) = parse_entries(&existing) else {
         let wanted = provider.configuration()?.replacen(HEADING, "", 1);
         return Err(InstallError::ForeignSettings { path: path.to_owned(), wanted });
     };
@@ -172,7 +172,7 @@ fn render(entries: &BTreeMap<String, String>) -> String {
 }
 
 /// Parses an empty or unmodified generated file. Returns `None` for any other content.
-fn entries(text: &str) -> Option<BTreeMap<String, String>> {
+fn parse_entries(text: &str) -> Option<BTreeMap<String, String>> {
     if text.trim().is_empty() {
         return Some(BTreeMap::new());
     }
@@ -188,7 +188,7 @@ fn entries(text: &str) -> Option<BTreeMap<String, String>> {
 mod tests {
     use super::*;
 
-    fn tiny(directory: &str) -> DevOverride {
+    fn tiny_override(directory: &str) -> DevOverride {
         DevOverride { address: "example/tiny".to_owned(), directory: directory.into() }
     }
 
@@ -198,9 +198,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("rc");
         let written = Installed::Written(path.clone());
-        assert_eq!(write(&tiny("/a"), &path).unwrap(), written);
-        assert_eq!(write(&tiny("/a"), &path).unwrap(), Installed::Unchanged(path.clone()));
-        assert_eq!(write(&tiny("/b"), &path).unwrap(), written);
+        assert_eq!(write(&tiny_override("/a"), &path).unwrap(), written);
+        assert_eq!(write(&tiny_override("/a"), &path).unwrap(), Installed::Unchanged(path.clone()));
+        assert_eq!(write(&tiny_override("/b"), &path).unwrap(), written);
         let other = DevOverride { address: "example/other".to_owned(), directory: "/o".into() };
         assert_eq!(write(&other, &path).unwrap(), written);
         let text = std::fs::read_to_string(&path).unwrap();
@@ -213,10 +213,10 @@ mod tests {
     fn never_overwrites_user_settings() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("rc");
-        let ours = tiny("/a").configuration().unwrap();
+        let ours = tiny_override("/a").configuration().unwrap();
         for foreign in ["plugin_cache_dir = \"/cache\"\n".to_owned(), ours + "# mine\n"] {
             std::fs::write(&path, &foreign).unwrap();
-            let error = write(&tiny("/b"), &path).unwrap_err().to_string();
+            let error = write(&tiny_override("/b"), &path).unwrap_err().to_string();
             assert!(
                 error.contains("contains other settings") && error.contains("\"example/tiny\" = \"/b\""),
                 "{error}"
@@ -227,10 +227,10 @@ mod tests {
 
     #[test]
     fn validates_executable_name() {
-        let of_program = |name| DevOverride::of_program("example/tiny".to_owned(), &Path::new("/bin").join(name));
-        assert_eq!(of_program("terraform-provider-tiny").unwrap(), tiny("/bin"));
-        assert_eq!(of_program("terraform-provider-tiny.exe").unwrap(), tiny("/bin"));
-        assert_eq!(of_program("terraform-provider-tiny_v1.exe").unwrap(), tiny("/bin"));
+        let of_program = |name| DevOverride::from_program("example/tiny".to_owned(), &Path::new("/bin").join(name));
+        assert_eq!(of_program("terraform-provider-tiny").unwrap(), tiny_override("/bin"));
+        assert_eq!(of_program("terraform-provider-tiny.exe").unwrap(), tiny_override("/bin"));
+        assert_eq!(of_program("terraform-provider-tiny_v1.exe").unwrap(), tiny_override("/bin"));
         for other in ["tiny", "terraform-provider-tinyish"] {
             let error = of_program(other).unwrap_err().to_string();
             assert!(error.contains("rename the executable to terraform-provider-tiny"), "{error}");

@@ -9,7 +9,7 @@
 //! # }
 //! ```
 //!
-//! [`tap()`] is a gRPC proxy between a host and a provider. It forwards messages unchanged and passes copies to an
+//! [`proxy()`] is a gRPC proxy between a host and a provider. It forwards messages unchanged and passes copies to an
 //! observer. [`recording`] records and replays provider calls.
 //!
 //! Protobuf types stay in this crate. `wire6` converts them to and from `Provider` types for the server, `wire6::host`
@@ -21,18 +21,27 @@ pub mod install;
 pub mod launch;
 mod log_variable;
 pub mod proto;
+pub mod proxy;
 pub mod recording;
 mod serve;
 mod streams;
-pub mod tap;
 mod tls;
 mod wire5;
 mod wire6;
 
 pub use client::{DEFAULT_STOP_GRACE, ForeignProvider, SchemaStore};
 pub use launch::{LaunchError, LaunchOptions, attach, launch};
+pub use proxy::{Observer, ProxyError, ProxyOptions, proxy};
 pub use serve::{
     FAREWELL_LIMIT, Protocol, ServeError, ServeOptions, Statuses, WireStatus, refuse_direct_start, serve, serve_debug,
     started_by_host,
 };
-pub use tap::{Observer, TapError, TapOptions, tap};
+
+// Released names.
+#[doc(hidden)]
+pub use tap::{TapError, TapOptions, tap};
+
+#[doc(hidden)]
+pub mod tap {
+    pub use crate::proxy::{Observer, ProxyError as TapError, ProxyOptions as TapOptions, proxy as tap};
+}

@@ -6,7 +6,7 @@ use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt as _};
 
 /// Ends an action's stream at its first completion event. If there is none, completes it with `unfinished`.
-pub(crate) fn up_to_completion(
+pub(crate) fn until_completed(
     events: impl Stream<Item = InvokeActionEvent> + Send + 'static,
     unfinished: Diagnostic,
 ) -> BoxStream<'static, InvokeActionEvent> {

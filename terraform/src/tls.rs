@@ -16,7 +16,7 @@ use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName as Rustl
 pub(crate) const NAME: &str = "localhost";
 
 /// Generates a certificate and key for `uses`. P-256 is fast to generate, and Go accepts any algorithm.
-pub(crate) fn throw_away_certificate(
+pub(crate) fn generate_certificate(
     uses: impl FnOnce(&mut CertificateParams),
 ) -> Result<(rcgen::Certificate, KeyPair), rcgen::Error> {
     let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
@@ -30,12 +30,12 @@ pub(crate) fn throw_away_certificate(
 
 /// Accepts one pinned certificate from a peer that holds its key.
 #[derive(Debug)]
-pub(crate) struct Exactly {
+pub(crate) struct PinnedVerifier {
     expected: CertificateDer<'static>,
     crypto: Arc<CryptoProvider>,
 }
 
-impl Exactly {
+impl PinnedVerifier {
     pub(crate) fn new(expected: CertificateDer<'static>, crypto: Arc<CryptoProvider>) -> Arc<Self> {
         Arc::new(Self { expected, crypto })
     }
@@ -76,7 +76,7 @@ macro_rules! signatures {
     };
 }
 
-impl ClientCertVerifier for Exactly {
+impl ClientCertVerifier for PinnedVerifier {
     fn root_hint_subjects(&self) -> &[RustlsName] {
         &[]
     }
@@ -93,7 +93,7 @@ impl ClientCertVerifier for Exactly {
     signatures!();
 }
 
-impl ServerCertVerifier for Exactly {
+impl ServerCertVerifier for PinnedVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,

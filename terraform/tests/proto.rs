@@ -50,7 +50,7 @@ fn protocol_5_matches_5_10_snapshot() {
 }
 
 /// The name in protocol 6 of what `name`, without its package, is in protocol 5.
-fn in_protocol_6(name: &str) -> Option<String> {
+fn to_protocol_6_name(name: &str) -> Option<String> {
     shared::SHARED_MESSAGES.iter().find_map(|(of_5, of_6)| {
         let rest = name.strip_prefix(of_5).filter(|rest| rest.is_empty() || rest.starts_with('.'))?;
         Some(format!(".tfplugin6.{of_6}{rest}"))
@@ -58,12 +58,12 @@ fn in_protocol_6(name: &str) -> Option<String> {
 }
 
 /// Everything that protocol 5 declares about shared messages, with every name as it is in protocol 6.
-fn shared_facts_of_5() -> BTreeSet<String> {
+fn shared_v5_declarations() -> BTreeSet<String> {
     let renamed = |word: &str| {
         let name = word.strip_prefix(".tfplugin5.");
-        name.and_then(in_protocol_6).unwrap_or_else(|| word.to_owned())
+        name.and_then(to_protocol_6_name).unwrap_or_else(|| word.to_owned())
     };
-    facts::declared(&["tfplugin5/tfplugin5.proto"])
+    facts::declared_facts(&["tfplugin5/tfplugin5.proto"])
         .into_iter()
         .filter(|fact| !fact.starts_with("method "))
         .map(|fact| fact.split(' ').map(renamed).collect::<Vec<_>>().join(" "))
@@ -73,7 +73,7 @@ fn shared_facts_of_5() -> BTreeSet<String> {
 
 #[test]
 fn shared_messages_match_across_protocols() {
-    let of_5 = shared_facts_of_5();
+    let of_5 = shared_v5_declarations();
     let is_shared = |fact: &str| {
         let name = fact.split(' ').nth(1).and_then(|name| name.strip_prefix(".tfplugin6."));
         let within = |message: &str| {
@@ -82,7 +82,7 @@ fn shared_messages_match_across_protocols() {
         };
         !fact.starts_with("method ") && shared::SHARED_MESSAGES.iter().any(|(_, of_6)| within(of_6))
     };
-    let of_6: BTreeSet<String> = facts::declared(&FILES).into_iter().filter(|fact| is_shared(fact)).collect();
+    let of_6: BTreeSet<String> = facts::declared_facts(&FILES).into_iter().filter(|fact| is_shared(fact)).collect();
 
     let missing: Vec<_> = of_5.difference(&of_6).collect();
     assert!(missing.is_empty(), "not the same in protocol 6: {missing:#?}");

@@ -8,7 +8,7 @@ use std::process::{Output, Stdio};
 use std::time::Duration;
 
 use denobridge_registry_testing::{Authority, Fault, Package, Registry, Reply, SigningKey, platform};
-use denobridge_test_support::{link, tool};
+use denobridge_test_support::{find_tool, link};
 use futures::future::join_all;
 use regex::Regex;
 use tokio::process::Command;
@@ -18,18 +18,18 @@ const PROVIDER: &str = "acme/time";
 const VERSION: &str = "0.14.2";
 
 /// An isolated home directory, cache, registry and plugin.
-struct Machine {
+struct TestEnv {
     folder: tempfile::TempDir,
     registry: Registry,
     key: SigningKey,
 }
 
 fn time_provider() -> Package {
-    let binary = tool("terraform-provider-time", "DENOBRIDGE_TEST_TERRAFORM_PROVIDER_TIME").unwrap();
+    let binary = find_tool("terraform-provider-time", "DENOBRIDGE_TEST_TERRAFORM_PROVIDER_TIME").unwrap();
     Package::new(PROVIDER, VERSION).executable_from(&binary)
 }
 
-impl Machine {
+impl TestEnv {
     async fn new() -> Self {
         let authority = Authority::new();
         let folder = tempfile::tempdir().unwrap();
@@ -39,7 +39,7 @@ impl Machine {
         std::fs::create_dir(machine.path("bin")).unwrap();
         let plugin = env!("CARGO_BIN_EXE_denobridge");
         link(Path::new(plugin), &machine.path("bin/pulumi-resource-denobridge")).unwrap();
-        let host = tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML").unwrap();
+        let host = find_tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML").unwrap();
         link(&host, &machine.path("bin/pulumi-language-yaml")).unwrap();
         machine
     }
@@ -54,7 +54,7 @@ impl Machine {
 
     /// The Pulumi CLI, in a folder of this machine.
     fn pulumi(&self, directory: &str, words: &[&str]) -> Command {
-        let program = tool("pulumi", "DENOBRIDGE_TEST_PULUMI").unwrap();
+        let program = find_tool("pulumi", "DENOBRIDGE_TEST_PULUMI").unwrap();
         let directory = self.path(directory);
         std::fs::create_dir_all(&directory).unwrap();
         let mut path = vec![self.path("bin")];
@@ -88,20 +88,20 @@ impl Machine {
         command
     }
 
-    async fn succeeds(&self, mut command: Command) -> String {
+    async fn run_success(&self, mut command: Command) -> String {
         let output = command.output().await.unwrap();
-        assert!(output.status.success(), "{}", self.said(&output));
-        self.said(&output)
+        assert!(output.status.success(), "{}", self.normalize_output(&output));
+        self.normalize_output(&output)
     }
 
-    async fn fails(&self, mut command: Command) -> String {
+    async fn run_failure(&self, mut command: Command) -> String {
         let output = command.output().await.unwrap();
         assert!(!output.status.success(), "it succeeded");
-        self.said(&output)
+        self.normalize_output(&output)
     }
 
     /// The output, without values that vary between runs.
-    fn said(&self, output: &Output) -> String {
+    fn normalize_output(&self, output: &Output) -> String {
         let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
         let text = text.replace(self.folder.path().to_str().unwrap(), "[DIR]").replace(&platform(), "[PLATFORM]");
         let text = text.replace(&self.registry.host(), "[REGISTRY]");
@@ -140,12 +140,12 @@ impl Machine {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn generated_sdk_is_reproducible_and_records_source() {
-    let machine = Machine::new().await;
+    let machine = TestEnv::new().await;
     machine.publish(&time_provider().for_platforms(&[&platform(), "plan9_mips"]));
     // Without a version, from the registry; then the exact version, from the cache.
-    machine.succeeds(machine.gen_sdk("first", PROVIDER, &[])).await;
-    machine.registry.server.fault("", Fault::Instead(Reply::status(500)));
-    machine.succeeds(machine.gen_sdk("second", PROVIDER, &[VERSION])).await;
+    machine.run_success(machine.gen_sdk("first", PROVIDER, &[])).await;
+    machine.registry.server.inject_fault("", Fault::Respond(Reply::status(500)));
+    machine.run_success(machine.gen_sdk("second", PROVIDER, &[VERSION])).await;
     assert_eq!(machine.files("first"), machine.files("second"));
 
     let files = machine.files("first");
@@ -163,19 +163,19 @@ async fn generated_sdk_is_reproducible_and_records_source() {
 async fn reports_registry_failures() {
     let mut told = Vec::new();
     let faults: [(&str, &str, Fault); 6] = [
-        ("unknown provider", "/versions", Fault::Instead(Reply::status(404))),
-        ("no access", "/versions", Fault::Instead(Reply::status(401))),
-        ("too many questions", "/versions", Fault::Instead(Reply::status(429).header("Retry-After", "3600"))),
-        ("out of order", "/versions", Fault::Instead(Reply::status(500))),
-        ("not JSON", "/versions", Fault::Instead(Reply::bytes(b"<html>".to_vec()))),
-        ("half an archive", ".zip", Fault::Half),
+        ("unknown provider", "/versions", Fault::Respond(Reply::status(404))),
+        ("no access", "/versions", Fault::Respond(Reply::status(401))),
+        ("too many questions", "/versions", Fault::Respond(Reply::status(429).header("Retry-After", "3600"))),
+        ("out of order", "/versions", Fault::Respond(Reply::status(500))),
+        ("not JSON", "/versions", Fault::Respond(Reply::bytes(b"<html>".to_vec()))),
+        ("half an archive", ".zip", Fault::Truncate),
     ];
-    let machine = Machine::new().await;
+    let machine = TestEnv::new().await;
     machine.publish(&time_provider());
     for (name, path, fault) in faults {
-        machine.registry.server.fault(path, fault);
-        told.push(format!("# {name}\n{}", machine.fails(machine.gen_sdk("sdk", PROVIDER, &[])).await));
-        machine.registry.server.recover();
+        machine.registry.server.inject_fault(path, fault);
+        told.push(format!("# {name}\n{}", machine.run_failure(machine.gen_sdk("sdk", PROVIDER, &[])).await));
+        machine.registry.server.clear_faults();
     }
     let packages: [(&str, &str, Package); 3] = [
         ("not a provider", "acme/script", Package::new("acme/script", "1.0.0")),
@@ -192,16 +192,25 @@ async fn reports_registry_failures() {
     ];
     for (name, provider, package) in packages {
         machine.publish(&package);
-        told.push(format!("# {name}\n{}", machine.fails(machine.gen_sdk("sdk", provider, &[])).await));
+        told.push(format!("# {name}\n{}", machine.run_failure(machine.gen_sdk("sdk", provider, &[])).await));
     }
-    told.push(format!("# no such version\n{}", machine.fails(machine.gen_sdk("sdk", PROVIDER, &["~> 9.0"])).await));
+    told.push(format!(
+        "# no such version\n{}",
+        machine.run_failure(machine.gen_sdk("sdk", PROVIDER, &["~> 9.0"])).await
+    ));
     let package = Package::new("acme/forged", "1.0.0");
     machine.registry.publish_signed(&package, Some(&SigningKey::new()), &[&machine.key]);
-    told.push(format!("# signed by a stranger\n{}", machine.fails(machine.gen_sdk("sdk", "acme/forged", &[])).await));
+    told.push(format!(
+        "# signed by a stranger\n{}",
+        machine.run_failure(machine.gen_sdk("sdk", "acme/forged", &[])).await
+    ));
     let package = Package::new("acme/replaced", "1.0.0");
     machine.publish(&package);
     machine.registry.replace(&package.archive_name(&platform()), &package.file("more", b"more").archive());
-    told.push(format!("# another archive\n{}", machine.fails(machine.gen_sdk("sdk", "acme/replaced", &[])).await));
+    told.push(format!(
+        "# another archive\n{}",
+        machine.run_failure(machine.gen_sdk("sdk", "acme/replaced", &[])).await
+    ));
     insta::assert_snapshot!(told.join("\n\n"));
 }
 
@@ -210,12 +219,12 @@ const PROGRAM: &str = "name: hashes\nruntime: yaml\nresources:\n  static:\n    t
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sdk_requires_recorded_provider() {
-    let machine = Machine::new().await;
+    let machine = TestEnv::new().await;
     machine.publish(&time_provider());
-    machine.succeeds(machine.gen_sdk("project", PROVIDER, &[])).await;
+    machine.run_success(machine.gen_sdk("project", PROVIDER, &[])).await;
     std::fs::write(machine.path("project/Pulumi.yaml"), PROGRAM).unwrap();
-    machine.succeeds(machine.pulumi("project", &["stack", "init", "dev"])).await;
-    machine.succeeds(machine.pulumi("project", &["preview"])).await;
+    machine.run_success(machine.pulumi("project", &["stack", "init", "dev"])).await;
+    machine.run_success(machine.pulumi("project", &["preview"])).await;
 
     // A modified installation is reinstalled.
     let name = machine.files("cache").into_keys().find(|name| name.contains("terraform-provider-time")).unwrap();
@@ -225,28 +234,28 @@ async fn sdk_requires_recorded_provider() {
     content[last] ^= 1;
     let original = machine.files("cache")[&name].clone();
     std::fs::write(&installed, &content).unwrap();
-    let said = machine.succeeds(machine.pulumi("project", &["preview"])).await;
+    let said = machine.run_success(machine.pulumi("project", &["preview"])).await;
     assert!(said.contains("because the cached copy was modified"), "{said}");
     assert_eq!(std::fs::read(&installed).unwrap(), original);
 
     // On another machine, the registry serves a different, validly signed archive for the same version.
     std::fs::remove_dir_all(machine.path("cache")).unwrap();
     machine.publish(&time_provider().file("more", b"more"));
-    let said = machine.fails(machine.pulumi("project", &["preview"])).await;
+    let said = machine.run_failure(machine.pulumi("project", &["preview"])).await;
     let told = Regex::new(r"\[REGISTRY\]/acme/time .* does not match the recorded checksums.*\s+hint: .*").unwrap();
     insta::assert_snapshot!(told.find(&said).map_or(said.as_str(), |told| told.as_str()));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_downloads_survive_killed_process() {
-    let machine = Machine::new().await;
+    let machine = TestEnv::new().await;
     machine.publish(&time_provider());
-    machine.registry.server.fault(".zip", Fault::Slow(Duration::from_secs(2)));
+    machine.registry.server.inject_fault(".zip", Fault::Delay(Duration::from_secs(2)));
     let commands = (0..16).map(|number| machine.gen_sdk(&format!("sdk-{number}"), PROVIDER, &[]));
     let mut running: Vec<_> = commands.map(|mut command| command.spawn().unwrap()).collect();
     // The process that requests the archive holds the lock. It can be any of these; killing three leaves enough for every
     // order.
-    while machine.registry.downloads() == 0 {
+    while machine.registry.download_count() == 0 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     for killed in running.drain(..3) {
@@ -255,9 +264,9 @@ async fn concurrent_downloads_survive_killed_process() {
     let outputs = join_all(running.into_iter().map(tokio::process::Child::wait_with_output)).await;
     for output in outputs {
         let output = output.unwrap();
-        assert!(output.status.success(), "{}", machine.said(&output));
+        assert!(output.status.success(), "{}", machine.normalize_output(&output));
     }
-    assert!(machine.registry.downloads() <= 4, "{} downloads", machine.registry.downloads());
+    assert!(machine.registry.download_count() <= 4, "{} downloads", machine.registry.download_count());
     let reference = machine.files("sdk-3");
     for number in 4..16 {
         assert_eq!(machine.files(&format!("sdk-{number}")), reference, "{number}");

@@ -16,7 +16,7 @@ use serde_json::{Value as Json, json};
 const RANDOM_PET: &str = include_str!("go_logs/random_pet.json");
 const PHPIPAM: &str = include_str!("go_logs/phpipam_section_destroy.json");
 
-struct Logged {
+struct ReplaySource {
     package: RecordedPackage,
     plugin: PluginIdentity,
     tape: Arc<Tape>,
@@ -24,7 +24,7 @@ struct Logged {
 }
 
 #[async_trait]
-impl PackageSource for Logged {
+impl PackageSource for ReplaySource {
     async fn resolve(&self, call: &Call, _: Parameter) -> Result<ServedPackage, PackageError> {
         let provider = replay::provider(&self.package.title, Arc::clone(&self.tape), None);
         let provider = recording::recorded(provider, self.recorder.as_ref());
@@ -33,17 +33,17 @@ impl PackageSource for Logged {
 }
 
 /// A protocol server parameterized with the logged provider.
-async fn door(log: &str, name: &str) -> (Player, Arc<Tape>) {
-    recorded_door(log, name, None).await
+async fn start_server(log: &str, name: &str) -> (Player, Arc<Tape>) {
+    start_recorded_server(log, name, None).await
 }
 
-fn plugin() -> PluginIdentity {
+fn plugin_identity() -> PluginIdentity {
     PluginIdentity { name: "terraform-provider".to_owned(), version: "0.1.0".to_owned() }
 }
 
-async fn recorded_door(log: &str, name: &str, recorder: Option<Arc<Recorder>>) -> (Player, Arc<Tape>) {
+async fn start_recorded_server(log: &str, name: &str, recorder: Option<Arc<Recorder>>) -> (Player, Arc<Tape>) {
     let tape = Arc::new(Tape::of_go_log(go_log::read(log).unwrap()).unwrap());
-    let plugin = plugin();
+    let plugin = plugin_identity();
     let parameter = format!(r#"{{"remote":{{"url":"registry.opentofu.org/x/{name}","version":"1.0.0"}}}}"#);
     let package = RecordedPackage {
         title: name.to_owned(),
@@ -56,19 +56,19 @@ async fn recorded_door(log: &str, name: &str, recorder: Option<Arc<Recorder>>) -
         package.note(recorder);
     }
     let options = Options { recorder: recorder.clone(), ..Options::new(&plugin.name, &plugin.version, None) };
-    let player = Player::new(options, Arc::new(Logged { package, plugin, tape: Arc::clone(&tape), recorder }));
+    let player = Player::new(options, Arc::new(ReplaySource { package, plugin, tape: Arc::clone(&tape), recorder }));
     let value = base64::engine::general_purpose::STANDARD.encode(parameter);
     let parameter = json!({"value": {"name": name, "version": "1.0.0", "value": value}});
-    ask(&player, "Parameterize", parameter).await.unwrap();
+    send_request(&player, "Parameterize", parameter).await.unwrap();
     (player, tape)
 }
 
-async fn ask(player: &Player, procedure: &str, request: Json) -> Result<Json, Json> {
+async fn send_request(player: &Player, procedure: &str, request: Json) -> Result<Json, Json> {
     player.play(procedure, &request).await.unwrap().unwrap()
 }
 
 /// The settings of the default provider, in the two calls that the engine makes for them.
-async fn configured(player: &Player, package: &str, settings: Json) -> Result<Json, Json> {
+async fn configure_provider(player: &Player, package: &str, settings: Json) -> Result<Json, Json> {
     let ty = format!("pulumi:providers:{package}");
     let urn = format!("urn:pulumi:dev::logs::{ty}::default");
     let about = json!({"urn": urn, "type": ty, "name": "default"});
@@ -77,22 +77,22 @@ async fn configured(player: &Player, package: &str, settings: Json) -> Result<Js
         request[name] = value.clone();
         request
     };
-    ask(player, "CheckConfig", with("news", &settings)).await?;
-    ask(player, "Configure", with("args", &settings)).await
+    send_request(player, "CheckConfig", with("news", &settings)).await?;
+    send_request(player, "Configure", with("args", &settings)).await
 }
 
 #[tokio::test]
 async fn create_requests_match_go_bridge_exactly() {
-    let (player, tape) = door(RANDOM_PET, "random").await;
-    configured(&player, "random", json!({})).await.unwrap();
+    let (player, tape) = start_server(RANDOM_PET, "random").await;
+    configure_provider(&player, "random", json!({})).await.unwrap();
     let ty = "random:index/pet:Pet";
     let about = json!({"urn": format!("urn:pulumi:dev::logs::{ty}::pet"), "type": ty, "name": "pet"});
     let mut request = about.clone();
     request["news"] = json!({"length": 3});
-    let checked = ask(&player, "Check", request).await.unwrap();
+    let checked = send_request(&player, "Check", request).await.unwrap();
     let mut request = about;
     request["properties"] = checked["inputs"].clone();
-    let created = ask(&player, "Create", request).await.unwrap();
+    let created = send_request(&player, "Create", request).await.unwrap();
     assert_eq!(created["id"], "curiously-diverse-newt");
     assert_eq!(created["properties"]["separator"], "-");
     let unknown: Vec<_> = tape.take_unknown().iter().map(ToString::to_string).collect();
@@ -106,15 +106,16 @@ async fn create_requests_match_go_bridge_exactly() {
 async fn records_and_replays_bridged_provider() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.jsonl");
-    let recorder = recording::recorder(&file, recording::DEFAULT_MAX_BYTES, "pulumi", Some(&plugin())).unwrap();
-    let (player, _) = recorded_door(RANDOM_PET, "random", Some(recorder)).await;
-    configured(&player, "random", json!({})).await.unwrap();
+    let recorder =
+        recording::recorder(&file, recording::DEFAULT_MAX_BYTES, "pulumi", Some(&plugin_identity())).unwrap();
+    let (player, _) = start_recorded_server(RANDOM_PET, "random", Some(recorder)).await;
+    configure_provider(&player, "random", json!({})).await.unwrap();
     let ty = "random:index/pet:Pet";
     let secret = json!({"4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", "value": 3});
     let request = json!({
         "urn": format!("urn:pulumi:dev::logs::{ty}::pet"), "type": ty, "name": "pet", "properties": {"length": secret},
     });
-    let created = ask(&player, "Create", request).await.unwrap();
+    let created = send_request(&player, "Create", request).await.unwrap();
     assert_eq!(created["properties"]["length"]["value"], json!(3.0));
 
     let text = std::fs::read_to_string(&file).unwrap();
@@ -134,14 +135,14 @@ async fn records_and_replays_bridged_provider() {
 
 #[tokio::test]
 async fn destroy_state_matches_go_bridge() {
-    let (player, tape) = door(PHPIPAM, "phpipam").await;
+    let (player, tape) = start_server(PHPIPAM, "phpipam").await;
     let settings = json!({
         "appId": "pulumi",
         "endpoint": "https://ipam.example.invalid/api/xxxxxxx",
         "password": "redacted-placeholder-xxxxxxxxx",
         "username": "pulumi",
     });
-    configured(&player, "phpipam", settings.clone()).await.unwrap();
+    configure_provider(&player, "phpipam", settings.clone()).await.unwrap();
     let ty = "phpipam:index/section:Section";
     let request = json!({
         "id": "12", "urn": format!("urn:pulumi:dev::logs::{ty}::section"), "type": ty, "name": "section",
@@ -152,16 +153,16 @@ async fn destroy_state_matches_go_bridge() {
             "strictMode": true, "subnetOrdering": "",
         },
     });
-    let deleted = ask(&player, "Delete", request).await;
+    let deleted = send_request(&player, "Delete", request).await;
     let unknown: Vec<_> = tape.take_unknown().iter().map(ToString::to_string).collect();
     assert!(unknown.is_empty(), "{unknown:#?}");
     deleted.unwrap();
 
     // A difference from the recording is reported with its attribute path.
-    let (player, tape) = door(PHPIPAM, "phpipam").await;
+    let (player, tape) = start_server(PHPIPAM, "phpipam").await;
     let mut other = settings;
     other["username"] = json!("somebody");
-    assert!(configured(&player, "phpipam", other).await.is_err());
+    assert!(configure_provider(&player, "phpipam", other).await.is_err());
     let unknown: Vec<_> = tape.take_unknown().iter().map(ToString::to_string).collect();
     let expected = "the ValidateProviderConfig request differs from the recording:\n  config.username: recorded \
                     \"pulumi\", now \"somebody\"";

@@ -10,18 +10,18 @@ use std::{env, fs};
 use anyhow::{Context as _, Result, bail};
 
 use crate::shell;
-use crate::traffic::{Answers, Documents};
-use crate::transcript::{self, Order, Reading, Step};
-use denobridge_test_support::{copy, link, tool};
+use crate::traffic::{Contracts, ResponseValidation};
+use crate::transcript::{self, CompareOptions, Order, Step};
+use denobridge_test_support::{copy, find_tool, link};
 
 /// The variable with the path of OpenTofu, to use instead of Terraform.
-const OPENTOFU: &str = "DENOBRIDGE_COMPAT_OPENTOFU";
+const OPENTOFU_VARIABLE: &str = "DENOBRIDGE_COMPAT_OPENTOFU";
 
 /// The prefix of lines about ephemeral resources.
-const EPHEMERAL: &str = "  ephemeral: ";
+const EPHEMERAL_PREFIX: &str = "  ephemeral: ";
 
 /// Cases whose scripts intentionally return invalid responses.
-const WRONG_ANSWERS: [&str; 2] = ["04-modify-plan", "05-peer-defects"];
+const INVALID_RESPONSE_CASES: [&str; 2] = ["04-modify-plan", "05-peer-defects"];
 
 /// The setup shared by all cases.
 pub struct Runner {
@@ -29,7 +29,7 @@ pub struct Runner {
     programs: tempfile::TempDir,
     deno: PathBuf,
     terraform: PathBuf,
-    documents: Documents,
+    documents: Contracts,
     is_opentofu: bool,
 }
 
@@ -45,11 +45,11 @@ impl Runner {
             programs.path()
         );
         fs::write(programs.path().join("terraform.rc"), configuration)?;
-        let opentofu = env::var_os(OPENTOFU).map(PathBuf::from);
+        let opentofu = env::var_os(OPENTOFU_VARIABLE).map(PathBuf::from);
         let is_opentofu = opentofu.is_some();
-        let terraform = opentofu.map_or_else(|| tool("terraform", "DENOBRIDGE_TEST_TERRAFORM"), Ok)?;
-        let deno = fs::canonicalize(tool("deno", "DENOBRIDGE_TEST_DENO")?)?;
-        let documents = Documents::read(&project)?;
+        let terraform = opentofu.map_or_else(|| find_tool("terraform", "DENOBRIDGE_TEST_TERRAFORM"), Ok)?;
+        let deno = fs::canonicalize(find_tool("deno", "DENOBRIDGE_TEST_DENO")?)?;
+        let documents = Contracts::read(&project)?;
         Ok(Self { folder: project.join("tests/compat/denobridge"), programs, deno, terraform, documents, is_opentofu })
     }
 
@@ -66,15 +66,15 @@ impl Runner {
     pub fn run(&self, case: &str) -> Result<()> {
         let folder = self.folder.join(case);
         let seen = transcript::read(&self.transcript(case)?);
-        let peer = transcript::by_name(read(&folder.join("peer.txt"))?);
+        let peer = transcript::index_by_name(read_steps(&folder.join("peer.txt"))?);
         let ours_file = folder.join("ours.txt");
-        let ours = transcript::by_name(read(&ours_file).unwrap_or_default());
+        let ours = transcript::index_by_name(read_steps(&ours_file).unwrap_or_default());
         let steps = fs::read_to_string(folder.join("steps.sh"))?;
         let order = if steps.contains("UNORDERED=1") { Order::None } else { Order::AsPrinted };
         // OpenTofu's machine-readable output omits ephemeral resources.
-        let reading = Reading { order, without: self.is_opentofu.then_some(EPHEMERAL) };
+        let reading = CompareOptions { order, without: self.is_opentofu.then_some(EPHEMERAL_PREFIX) };
         if env::var_os("UPDATE_EXPECT").is_some() && !self.is_opentofu {
-            return update(&ours_file, seen, reading, &peer, &ours);
+            return update_expected(&ours_file, seen, reading, &peer, &ours);
         }
         let mut wrong = String::new();
         for step in &seen {
@@ -107,7 +107,11 @@ impl Runner {
             .env("TF_LOG", "JSON")
             .env("TF_LOG_PATH", sandbox.join("log"));
         let output = shell::run(&mut command, &sandbox, shell::timeout()?)?;
-        let answers = if WRONG_ANSWERS.contains(&case) { Answers::WrongOnPurpose } else { Answers::Checked };
+        let answers = if INVALID_RESPONSE_CASES.contains(&case) {
+            ResponseValidation::Disabled
+        } else {
+            ResponseValidation::Enabled
+        };
         let log = fs::read_to_string(sandbox.join("log")).context("failed to read Terraform's log")?;
         if self.documents.check(&log, answers)? == 0 {
             bail!("the log contains no script traffic");
@@ -117,44 +121,44 @@ impl Runner {
     }
 }
 
-fn read(file: &Path) -> Result<Vec<Step>> {
+fn read_steps(file: &Path) -> Result<Vec<Step>> {
     let text = fs::read_to_string(file).with_context(|| format!("failed to read {}", file.display()))?;
     Ok(transcript::read(&text))
 }
 
-fn same(left: &Step, right: &Step, reading: Reading) -> bool {
-    transcript::meaning(left, reading) == transcript::meaning(right, reading)
+fn steps_match(left: &Step, right: &Step, reading: CompareOptions) -> bool {
+    transcript::normalize_step(left, reading) == transcript::normalize_step(right, reading)
 }
 
 /// A step must match `peer.txt`, or an entry with a reason in `ours.txt`.
-fn compare(seen: &Step, reading: Reading, peer: Option<&Step>, ours: Option<&Step>) -> Result<(), String> {
+fn compare(seen: &Step, reading: CompareOptions, peer: Option<&Step>, ours: Option<&Step>) -> Result<(), String> {
     match (peer, ours) {
         (_, Some(ours)) if ours.reason.is_empty() => Err("no reason is given for the difference".to_owned()),
-        (Some(peer), Some(_)) if same(seen, peer, reading) => {
+        (Some(peer), Some(_)) if steps_match(seen, peer, reading) => {
             Err("the step matches peer.txt; remove it from ours.txt".to_owned())
         }
-        (_, Some(ours)) | (Some(ours), None) if same(seen, ours, reading) => Ok(()),
-        (_, Some(expected)) | (Some(expected), None) => Err(difference(expected, seen, reading)),
+        (_, Some(ours)) | (Some(ours), None) if steps_match(seen, ours, reading) => Ok(()),
+        (_, Some(expected)) | (Some(expected), None) => Err(describe_difference(expected, seen, reading)),
         (None, None) => Err("the step is missing from peer.txt".to_owned()),
     }
 }
 
-fn difference(expected: &Step, seen: &Step, reading: Reading) -> String {
-    let text = |step: &Step| transcript::meaning(step, reading).join("\n") + "\n";
+fn describe_difference(expected: &Step, seen: &Step, reading: CompareOptions) -> String {
+    let text = |step: &Step| transcript::normalize_step(step, reading).join("\n") + "\n";
     let (expected, seen) = (text(expected), text(seen));
     similar::TextDiff::from_lines(&expected, &seen).unified_diff().header("expected", "seen").to_string()
 }
 
-fn update(
+fn update_expected(
     file: &Path,
     seen: Vec<Step>,
-    reading: Reading,
+    reading: CompareOptions,
     peer: &BTreeMap<String, Step>,
     ours: &BTreeMap<String, Step>,
 ) -> Result<()> {
     let mut kept = Vec::new();
     for step in seen {
-        if peer.get(&step.name).is_some_and(|peer| same(&step, peer, reading)) {
+        if peer.get(&step.name).is_some_and(|peer| steps_match(&step, peer, reading)) {
             continue;
         }
         let reason = ours.get(&step.name).map(|ours| ours.reason.clone()).unwrap_or_default();

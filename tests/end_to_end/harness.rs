@@ -14,8 +14,8 @@ use denobridge::plugins::GO_PLUGIN_NAMES;
 
 use crate::key_service::KeyService;
 use crate::shell;
-use crate::traffic::{Answers, Documents};
-use denobridge_test_support::{copy, link, tool};
+use crate::traffic::{Contracts, ResponseValidation};
+use denobridge_test_support::{copy, find_tool, link};
 
 /// The other workspace executables that cases need.
 const PROGRAMS: [&str; 4] =
@@ -64,7 +64,7 @@ pub struct Case {
 impl Case {
     /// The variants in which the case runs.
     pub fn modes(&self) -> impl Iterator<Item = Mode> {
-        let reencoded = self.is_about_the_embedded_provider().then_some(Mode::Reencoded);
+        let reencoded = self.uses_embedded_provider().then_some(Mode::Reencoded);
         let oldest = OLDEST_TERRAFORM_CASES.contains(&self.name.as_str()).then_some(Mode::OldestTerraform);
         [Mode::Plain].into_iter().chain(reencoded).chain(oldest)
     }
@@ -75,11 +75,11 @@ impl Case {
     }
 
     /// Whether the case exercises the embedded provider through the `Provider` trait.
-    fn is_about_the_embedded_provider(&self) -> bool {
+    fn uses_embedded_provider(&self) -> bool {
         let is_about_something_else = self.example().is_some()
             || self.is_bridged()
-            || self.is_report()
-            || self.is_about_peers()
+            || self.is_regression()
+            || self.uses_go_bridge()
             || self.name.starts_with("browser/")
             || self.name.starts_with("harness/")
             || self.name.starts_with("try/")
@@ -89,12 +89,12 @@ impl Case {
     }
 
     /// Whether the case is in `tests/peers/` and runs the Go bridge.
-    pub fn is_about_peers(&self) -> bool {
+    pub fn uses_go_bridge(&self) -> bool {
         self.name.starts_with("peers/")
     }
 
     /// Whether the case is one of `tests/reports/`.
-    pub fn is_report(&self) -> bool {
+    pub fn is_regression(&self) -> bool {
         self.name.starts_with("reports/")
     }
 
@@ -137,9 +137,9 @@ impl Harness {
             ("tofu", "DENOBRIDGE_TEST_OPENTOFU"),
             ("pulumi", "DENOBRIDGE_TEST_PULUMI"),
         ] {
-            link(&tool(name, variable)?, &programs.path().join(name))?;
+            link(&find_tool(name, variable)?, &programs.path().join(name))?;
         }
-        let language_host = tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML")?;
+        let language_host = find_tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML")?;
         link(&language_host, &programs.path().join("pulumi-language-yaml"))?;
         let terraform_configuration = format!(
             "provider_installation {{\n  dev_overrides {{\n    \"brad-jones/denobridge\" = {0:?}\n    \"example.com/demo/minimal\" = {0:?}\n    \"example.com/demo/sqlite\" = {0:?}\n  }}\n}}\n",
@@ -189,7 +189,7 @@ impl Harness {
 
     /// The reason to report a case as ignored, if it needs an optional tool that was not specified.
     pub fn missing_tool(&self, case: &Case) -> Option<&'static str> {
-        if case.is_about_peers() && self.peers.is_none() {
+        if case.uses_go_bridge() && self.peers.is_none() {
             Some("needs the Go bridge: run `cargo xtask peers`")
         } else if case.name.starts_with("browser/") && env::var_os("DENOBRIDGE_TEST_CHROMIUM").is_none() {
             Some("needs Chromium: run `cargo xtask browser`")
@@ -199,7 +199,7 @@ impl Harness {
     }
 
     /// Installs an example provider as a plugin for both tools, once.
-    fn example(&self, name: &str) -> Result<()> {
+    fn install_example(&self, name: &str) -> Result<()> {
         let mut linked = self.linked.lock();
         if !linked.contains(name) {
             self.build()?;
@@ -213,7 +213,7 @@ impl Harness {
     }
 
     /// Puts the third-party providers and the test registry on PATH, once.
-    fn foreign_providers(&self) -> Result<()> {
+    fn install_third_party_providers(&self) -> Result<()> {
         let mut linked = self.linked.lock();
         if linked.contains("loopback-registry") {
             return Ok(());
@@ -223,7 +223,7 @@ impl Harness {
         for name in ["time", "everything", "classic"] {
             let variable = format!("DENOBRIDGE_TEST_TERRAFORM_PROVIDER_{}", name.to_uppercase());
             let name = format!("terraform-provider-{name}");
-            let file = tool(&name, &variable)?;
+            let file = find_tool(&name, &variable)?;
             link(&file, &self.programs.path().join(name))?;
         }
         linked.insert("loopback-registry".to_owned());
@@ -269,10 +269,10 @@ impl Harness {
     /// Runs one case and compares what it printed.
     pub fn run(&self, case: &Case, mode: Mode) -> Result<()> {
         if let Some(example) = case.example() {
-            self.example(example)?;
+            self.install_example(example)?;
         }
-        if case.is_bridged() || case.is_about_peers() {
-            self.foreign_providers()?;
+        if case.is_bridged() || case.uses_go_bridge() {
+            self.install_third_party_providers()?;
         }
         let sandbox = tempfile::Builder::new().prefix("denobridge-case-").tempdir()?;
         // Tools print resolved paths, so the filters must know this one.
@@ -281,15 +281,15 @@ impl Harness {
         copy(&case.folder, &work)?;
         copy(&self.project.join("tests/scripts"), &sandbox_path.join("scripts"))?;
         let mut command = self.command(&work, &sandbox_path, mode)?;
-        if case.is_report() {
+        if case.is_regression() {
             command.env("FROM_FILE", self.provider_from_file()?);
         }
         if let Some(peers) = &self.peers {
             command.env("PEERS", peers);
         }
         let output = shell::run(&mut command, &sandbox_path, shell::timeout()?)?;
-        let seen = self.normalise(&output.stdout, &sandbox_path);
-        let errors = self.normalise(&output.stderr, &sandbox_path);
+        let seen = self.normalize(&output.stdout, &sandbox_path);
+        let errors = self.normalize(&output.stderr, &sandbox_path);
         self.check_traffic(&sandbox_path)?;
         if reports_integrations(&work) && crate::integrations_report::check(&self.project, &work)? == 0 {
             bail!("the integration reports contain no events");
@@ -320,9 +320,10 @@ impl Harness {
             if !name.starts_with("json-rpc") {
                 continue;
             }
-            let answers = if name.contains("damaged") { Answers::WrongOnPurpose } else { Answers::Checked };
+            let answers =
+                if name.contains("damaged") { ResponseValidation::Disabled } else { ResponseValidation::Enabled };
             let log = fs::read_to_string(sandbox.join(&name))?;
-            let seen = Documents::read(&self.project)?.check(&log, answers).with_context(|| name.clone())?;
+            let seen = Contracts::read(&self.project)?.check(&log, answers).with_context(|| name.clone())?;
             if seen == 0 {
                 bail!("{name} contains no script traffic");
             }
@@ -365,7 +366,7 @@ impl Harness {
         Ok(command)
     }
 
-    fn normalise(&self, text: &str, sandbox: &Path) -> String {
+    fn normalize(&self, text: &str, sandbox: &Path) -> String {
         let mut text = text.replace(&*sandbox.to_string_lossy(), "[DIR]");
         text = text.replace(&*self.programs.path().to_string_lossy(), "[PROGRAMS]");
         for (pattern, replacement) in &self.filters {

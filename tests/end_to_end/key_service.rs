@@ -5,7 +5,7 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, Result};
-use denobridge_test_support::project;
+use denobridge_test_support::project_root;
 
 /// The running service. It exits when its stdin is closed, even if this process is killed.
 pub struct KeyService {
@@ -17,7 +17,7 @@ pub struct KeyService {
 impl KeyService {
     pub fn start() -> Result<Self> {
         let mut command = Command::new("python3");
-        command.arg(project().join("tests/support/key_service.py")).stdin(Stdio::piped()).stdout(Stdio::piped());
+        command.arg(project_root().join("tests/support/key_service.py")).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut process = command.spawn().context("failed to run python3")?;
         let mut line = String::new();
         BufReader::new(process.stdout.take().context("stdout is not piped")?).read_line(&mut line)?;

@@ -25,7 +25,7 @@ pub fn run() -> ExitCode {
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn serve() -> Result<()> {
-    let journal = Journal::from_environment();
+    let journal = Journal::from_env();
     let mut provider: Arc<dyn Provider> = kinds::provider(&journal)?;
     if std::env::var_os("DENOBRIDGE_REENCODE").is_some() {
         provider = Arc::new(Layered(Reencode::new(provider)));

@@ -36,7 +36,7 @@ use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use parking_lot::Mutex;
 
 /// The number of slowest cases that a run prints.
-const SLOWEST: usize = 20;
+const SLOWEST_CASE_COUNT: usize = 20;
 
 static DURATIONS: Mutex<Vec<(Duration, String)>> = Mutex::new(Vec::new());
 
@@ -64,7 +64,7 @@ fn compat_trials() -> Result<Vec<Trial>> {
     let runner = Arc::new(compat::Runner::prepare()?);
     let trials = runner.cases().into_iter().map(|case| {
         let (runner, name) = (Arc::clone(&runner), format!("compat/{case}"));
-        Trial::test(name.clone(), move || timed(name, || runner.run(&case)))
+        Trial::test(name.clone(), move || run_timed(name, || runner.run(&case)))
     });
     Ok(trials.collect())
 }
@@ -78,7 +78,7 @@ fn case_trials() -> Result<Vec<Trial>> {
             let name = format!("{}{}", case.name, mode.suffix());
             let trial = Trial::ignorable_test(name.clone(), move || match harness.missing_tool(&case) {
                 Some(reason) => Ok(Completion::ignored_with(reason)),
-                None => timed(name, || harness.run(&case, mode)).map(|()| Completion::Completed),
+                None => run_timed(name, || harness.run(&case, mode)).map(|()| Completion::Completed),
             });
             trials.push(trial);
         }
@@ -86,7 +86,7 @@ fn case_trials() -> Result<Vec<Trial>> {
     Ok(trials)
 }
 
-fn timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<(), Failed> {
+fn run_timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<(), Failed> {
     let started = Instant::now();
     let outcome = case();
     DURATIONS.lock().push((started.elapsed(), name));
@@ -96,12 +96,12 @@ fn timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<(), Failed> 
 /// After a large run, prints the slowest cases.
 fn report_durations() {
     let mut durations = DURATIONS.lock();
-    if durations.len() < 2 * SLOWEST {
+    if durations.len() < 2 * SLOWEST_CASE_COUNT {
         return;
     }
     durations.sort_by(|one, other| other.cmp(one));
     println!("slowest cases:");
-    for (time, name) in &durations[..SLOWEST] {
+    for (time, name) in &durations[..SLOWEST_CASE_COUNT] {
         println!("{:>7.1} s  {name}", time.as_secs_f64());
     }
 }

@@ -12,15 +12,15 @@ const MODULE: &str = "json-rpc";
 
 /// Which responses to validate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answers {
+pub enum ResponseValidation {
     /// All of them.
-    Checked,
+    Enabled,
     /// None: the scripts intentionally return invalid responses.
-    WrongOnPurpose,
+    Disabled,
 }
 
 /// The parsed contracts.
-pub struct Documents {
+pub struct Contracts {
     /// The methods, by contract and name.
     methods: BTreeMap<(&'static str, String), Method>,
 }
@@ -31,7 +31,7 @@ struct Method {
     document: Arc<Json>,
 }
 
-impl Documents {
+impl Contracts {
     /// Reads the documents as they are committed.
     pub fn read(project: &std::path::Path) -> Result<Self> {
         let mut methods = BTreeMap::new();
@@ -53,7 +53,7 @@ impl Documents {
     ///
     /// # Errors
     /// Lists every violation.
-    pub fn check(&self, log: &str, answers: Answers) -> Result<usize> {
+    pub fn check(&self, log: &str, answers: ResponseValidation) -> Result<usize> {
         let (mut seen, mut wrong) = (0, Vec::new());
         // A response belongs to the preceding request for the same method, because cases make one call at a time.
         let mut kinds: BTreeMap<(String, String), &'static str> = BTreeMap::new();
@@ -67,14 +67,14 @@ impl Documents {
             let (problem, shown) = match text("@message") {
                 "call" => {
                     let params = parse(text("params"))?;
-                    let kind = kind(&key.1, &params);
+                    let kind = contract_kind(&key.1, &params);
                     kinds.insert(key.clone(), kind);
-                    (self.problem(kind, &key.1, &params, true), params)
+                    (self.find_violation(kind, &key.1, &params, true), params)
                 }
-                "answer" if answers == Answers::Checked => {
+                "answer" if answers == ResponseValidation::Enabled => {
                     let result = parse(text("result"))?;
                     let Some(kind) = kinds.get(&key) else { bail!("response to {key:?} without a request") };
-                    (self.problem(kind, &key.1, &result, false), result)
+                    (self.find_violation(kind, &key.1, &result, false), result)
                 }
                 _ => continue,
             };
@@ -84,19 +84,19 @@ impl Documents {
         if wrong.is_empty() { Ok(seen) } else { bail!("the traffic violates the contract:\n{}", wrong.join("\n")) }
     }
 
-    fn problem(&self, kind: &'static str, method: &str, json: &Json, is_call: bool) -> Option<String> {
+    fn find_violation(&self, kind: &'static str, method: &str, json: &Json, is_call: bool) -> Option<String> {
         match self.methods.get(&(kind, method.to_owned())) {
             None => Some(format!("{kind} has no method {method}")),
             Some(method) => {
                 let schema = if is_call { &method.params } else { &method.result };
-                violation(json, schema, &method.document)
+                schema_violation(json, schema, &method.document)
             }
         }
     }
 }
 
 /// Describes the first way in which `value` violates `schema`. References point to the `components` of `document`.
-pub fn violation(value: &Json, schema: &Json, document: &Json) -> Option<String> {
+pub fn schema_violation(value: &Json, schema: &Json, document: &Json) -> Option<String> {
     if schema.is_null() {
         return None;
     }
@@ -107,7 +107,7 @@ pub fn violation(value: &Json, schema: &Json, document: &Json) -> Option<String>
 }
 
 /// The contract that applies to a call.
-fn kind(method: &str, params: &Json) -> &'static str {
+fn contract_kind(method: &str, params: &Json) -> &'static str {
     let contract = match method {
         "read" if params.get("id").is_none() => Contract::Datasource,
         "open" | "renew" | "close" => Contract::Ephemeral,

@@ -39,7 +39,7 @@ pub fn write(steps: &[Step]) -> String {
 }
 
 /// The steps by name.
-pub fn by_name(steps: Vec<Step>) -> BTreeMap<String, Step> {
+pub fn index_by_name(steps: Vec<Step>) -> BTreeMap<String, Step> {
     steps.into_iter().map(|step| (step.name.clone(), step)).collect()
 }
 
@@ -54,7 +54,7 @@ pub enum Order {
 
 /// The comparison options.
 #[derive(Clone, Copy, Debug)]
-pub struct Reading {
+pub struct CompareOptions {
     /// Whether the order of lines is significant.
     pub order: Order,
     /// Ignore lines with this prefix, which the current host does not print.
@@ -62,10 +62,10 @@ pub struct Reading {
 }
 
 /// Normalizes a step: removes fields that extend the Go provider's contract, and null fields that the Go provider omits.
-pub fn meaning(step: &Step, reading: Reading) -> Vec<String> {
+pub fn normalize_step(step: &Step, reading: CompareOptions) -> Vec<String> {
     let printed = |line: &&String| reading.without.is_none_or(|without| !line.starts_with(without));
     let lines = step.lines.iter().filter(printed);
-    let mut lines: Vec<String> = lines.map(|line| call(line).unwrap_or_else(|| line.clone())).collect();
+    let mut lines: Vec<String> = lines.map(|line| normalize_call(line).unwrap_or_else(|| line.clone())).collect();
     if reading.order == Order::None {
         lines.sort();
     }
@@ -73,16 +73,16 @@ pub fn meaning(step: &Step, reading: Reading) -> Vec<String> {
 }
 
 /// The fields of `read` that extend the Go provider's contract.
-const BEYOND_THE_CONTRACT: [&str; 2] = ["state", "sensitiveState"];
+const EXTENSION_FIELDS: [&str; 2] = ["state", "sensitiveState"];
 
-fn call(line: &str) -> Option<String> {
+fn normalize_call(line: &str) -> Option<String> {
     let (method, params) = line.strip_prefix("  rpc ")?.split_once(" {")?;
     let Ok(Json::Object(mut params)) = serde_json::from_str(&format!("{{{params}")) else { return None };
     let reads = ["read", "POST /read"].contains(&method);
     // An import sends null props explicitly.
     params.retain(|name, value| !value.is_null() || (reads && name == "props"));
     if reads {
-        params.retain(|name, _| !BEYOND_THE_CONTRACT.contains(&name.as_str()));
+        params.retain(|name, _| !EXTENSION_FIELDS.contains(&name.as_str()));
     }
     Some(format!("  rpc {method} {}", Json::Object(params)))
 }

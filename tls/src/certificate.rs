@@ -12,7 +12,7 @@ use crate::names;
 use crate::rejection::{Reason, Rejection};
 
 /// The extensions that verification reads. Ignoring a malformed one could lift a restriction.
-const ENFORCED: [Oid<'static>; 9] = [
+const ENFORCED_EXTENSIONS: [Oid<'static>; 9] = [
     oid!(2.5.29.15), // keyUsage
     oid!(2.5.29.17), // subjectAltName
     oid!(2.5.29.19), // basicConstraints
@@ -50,13 +50,13 @@ impl<'a> Certificate<'a> {
             return Err(Rejection { subject: "unknown".to_owned(), reason });
         };
         let certificate = Self { x509 };
-        match certificate.defect() {
+        match certificate.validation_error() {
             Some(defect) => Err(certificate.reject(Reason::Malformed(defect))),
             None => Ok(certificate),
         }
     }
 
-    fn defect(&self) -> Option<String> {
+    fn validation_error(&self) -> Option<String> {
         let x509 = &self.x509;
         if x509.version.0 > X509Version::V3.0 || (x509.version != X509Version::V3 && !x509.extensions().is_empty()) {
             return Some("invalid version".to_owned());
@@ -149,7 +149,7 @@ fn is_malformed(extension: &X509Extension<'_>) -> bool {
             !policies.iter().all(|policy| seen.insert(policy.policy_id.as_bytes()))
         }
         ParsedExtension::ParseError { .. } | ParsedExtension::UnsupportedExtension { .. } => {
-            ENFORCED.contains(&extension.oid)
+            ENFORCED_EXTENSIONS.contains(&extension.oid)
         }
         _ => false,
     }
@@ -168,7 +168,7 @@ fn is_supported(extension: &X509Extension<'_>) -> bool {
     match extension.parsed_extension() {
         ParsedExtension::SubjectAlternativeName(names) => names.general_names.iter().any(names::is_supported),
         ParsedExtension::NameConstraints(constraints) => subtrees(constraints).all(names::is_supported),
-        _ => ENFORCED.contains(&extension.oid) || extension.oid == CRL_DISTRIBUTION_POINTS,
+        _ => ENFORCED_EXTENSIONS.contains(&extension.oid) || extension.oid == CRL_DISTRIBUTION_POINTS,
     }
 }
 

@@ -22,7 +22,7 @@ pub(crate) fn check_host(certificate: &Certificate<'_>, host: &ServerName<'_>) -
     if names.iter().any(is_match) {
         return Ok(());
     }
-    let names = names.iter().filter_map(text).collect();
+    let names = names.iter().filter_map(format_name).collect();
     Err(certificate.reject(Reason::NotValidForName { host: host.to_str().into_owned(), names }))
 }
 
@@ -41,7 +41,7 @@ pub(crate) fn check_constraints(issuer: &Certificate<'_>, chain: &[&Certificate<
     let excluded = constraints.excluded_subtrees.as_deref().unwrap_or_default();
     let mut names = chain.iter().flat_map(|it| it.alternative_names()).filter(|name| is_supported(name));
     match names.find(|name| !is_allowed(name, permitted, excluded)) {
-        Some(name) => Err(issuer.reject(Reason::NameConstraint(text(name).unwrap_or_default()))),
+        Some(name) => Err(issuer.reject(Reason::NameConstraint(format_name(name).unwrap_or_default()))),
         None => Ok(()),
     }
 }
@@ -136,7 +136,7 @@ fn ip_address(bytes: &[u8]) -> Option<IpAddr> {
     <[u8; 4]>::try_from(bytes).map(IpAddr::from).or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()
 }
 
-fn text(name: &GeneralName<'_>) -> Option<String> {
+fn format_name(name: &GeneralName<'_>) -> Option<String> {
     match *name {
         GeneralName::DNSName(text) | GeneralName::RFC822Name(text) | GeneralName::URI(text) => Some(text.to_owned()),
         GeneralName::IPAddress(bytes) => ip_address(bytes).map(|address| address.to_string()),

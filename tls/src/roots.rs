@@ -54,8 +54,8 @@ impl Roots {
         let intermediates = intermediates.iter().map(|der| Certificate::parse(der)).collect::<Result<Vec<_>, _>>()?;
         if !self.certificates.iter().any(|root| root.der[..] == certificate[..]) {
             let mut search =
-                Search { roots: self, intermediates: &intermediates, now, signature_checks: 0, rejection: None };
-            if !search.completes(&[&server]) {
+                ChainSearch { roots: self, intermediates: &intermediates, now, signature_checks: 0, rejection: None };
+            if !search.try_complete(&[&server]) {
                 return Err(search.rejection.map_or(CertificateError::UnknownIssuer.into(), Error::from));
             }
         }
@@ -65,7 +65,7 @@ impl Roots {
 }
 
 /// A depth-first search for a valid chain. A chain starts with the server's certificate.
-struct Search<'a> {
+struct ChainSearch<'a> {
     roots: &'a Roots,
     intermediates: &'a [Certificate<'a>],
     now: UnixTime,
@@ -74,9 +74,9 @@ struct Search<'a> {
     rejection: Option<Rejection>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> ChainSearch<'a> {
     /// Returns whether `chain` can be extended to a trusted certificate.
-    fn completes(&mut self, chain: &[&Certificate<'a>]) -> bool {
+    fn try_complete(&mut self, chain: &[&Certificate<'a>]) -> bool {
         let Some(last) = chain.last() else { return false };
         let roots = self.roots.certificates.iter().filter(|root| root.subject == last.issuer());
         let roots: Vec<_> = roots.flat_map(|root| Certificate::parse(&root.der)).collect();
@@ -112,9 +112,9 @@ impl<'a> Search<'a> {
         issuer.check_usable(self.now)?;
         names::check_constraints(issuer, chain)?;
         if !is_root {
-            return Ok(self.completes(&[chain, &[issuer]].concat()));
+            return Ok(self.try_complete(&[chain, &[issuer]].concat()));
         }
-        if policies::are_satisfied(chain) { Ok(true) } else { Err(chain[0].reject(Reason::Policy)) }
+        if policies::is_chain_valid(chain) { Ok(true) } else { Err(chain[0].reject(Reason::Policy)) }
     }
 }
 
@@ -131,7 +131,7 @@ mod tests {
     const AUTHORITY: IsCa = IsCa::Ca(BasicConstraints::Unconstrained);
     const KINDS: [IsCa; 4] = [IsCa::NoCa, IsCa::ExplicitNoCa, AUTHORITY, IsCa::Ca(BasicConstraints::Constrained(0))];
 
-    struct Issued {
+    struct TestCertificate {
         der: CertificateDer<'static>,
         issuer: Issuer<'static, KeyPair>,
     }
@@ -143,13 +143,17 @@ mod tests {
         params
     }
 
-    fn issue(params: CertificateParams, parent: Option<&Issued>) -> Issued {
+    fn issue(params: CertificateParams, parent: Option<&TestCertificate>) -> TestCertificate {
         let key = KeyPair::generate().unwrap();
         let certificate = parent.map_or_else(|| params.self_signed(&key), |it| params.signed_by(&key, &it.issuer));
-        Issued { der: certificate.unwrap().der().clone(), issuer: Issuer::new(params, key) }
+        TestCertificate { der: certificate.unwrap().der().clone(), issuer: Issuer::new(params, key) }
     }
 
-    fn verify(trusted: &Issued, server: &Issued, intermediates: &[&Issued]) -> Result<(), String> {
+    fn verify(
+        trusted: &TestCertificate,
+        server: &TestCertificate,
+        intermediates: &[&TestCertificate],
+    ) -> Result<(), String> {
         let intermediates: Vec<_> = intermediates.iter().map(|issued| issued.der.clone()).collect();
         let roots = Roots::new(vec![vec![1, 2, 3].into(), trusted.der.clone()]);
         let verified = roots.verify(&server.der, &intermediates, &HOST.try_into().unwrap(), UnixTime::now());
@@ -157,7 +161,7 @@ mod tests {
     }
 
     /// Verifies a certificate that is self-signed, trusted itself, issued by a root, and issued by an intermediate.
-    fn verify_each_way(server: &CertificateParams) -> [Result<(), String>; 4] {
+    fn verify_all_chains(server: &CertificateParams) -> [Result<(), String>; 4] {
         let root = issue(params("root", AUTHORITY), None);
         let intermediate = issue(params("intermediate", AUTHORITY), Some(&root));
         let [own, direct, chained] = [None, Some(&root), Some(&intermediate)].map(|by| issue(server.clone(), by));
@@ -172,7 +176,7 @@ mod tests {
     #[test]
     fn accepts_trusted_ca_and_leaf_certificates() {
         for kind in KINDS {
-            assert_eq!(verify_each_way(&params("server", kind)), [const { Ok(()) }; 4], "{kind:?}");
+            assert_eq!(verify_all_chains(&params("server", kind)), [const { Ok(()) }; 4], "{kind:?}");
         }
     }
 
@@ -189,7 +193,7 @@ mod tests {
             for (expected, change) in changes {
                 let mut server = params("server", kind);
                 change(&mut server);
-                for result in verify_each_way(&server) {
+                for result in verify_all_chains(&server) {
                     assert!(result.as_ref().is_err_and(|error| error.contains(expected)), "{kind:?}: {result:?}");
                 }
             }
@@ -212,7 +216,7 @@ mod tests {
         let mut expired = params("intermediate", AUTHORITY);
         expired.not_after = date_time_ymd(2001, 1, 1);
         let der = expired.signed_by(intermediate.issuer.key(), &root.issuer).unwrap().der().clone();
-        let expired = Issued { der, ..issue(expired, None) };
+        let expired = TestCertificate { der, ..issue(expired, None) };
         let server = issue(params("server", IsCa::NoCa), Some(&intermediate));
         assert_eq!(verify(&root, &server, &[&expired, &root, &intermediate]), Ok(()));
         assert!(verify(&root, &server, &[&expired, &root]).unwrap_err().contains("Expired"));

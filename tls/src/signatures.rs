@@ -56,14 +56,14 @@ fn verify_handshake(
     const PKCS1: [AlgorithmIdentifier; 3] =
         [alg_id::RSA_PKCS1_SHA256, alg_id::RSA_PKCS1_SHA384, alg_id::RSA_PKCS1_SHA512];
     let certificate = Certificate::parse(certificate)?;
-    let key = Key::of(&certificate)?;
+    let key = Key::from_certificate(&certificate)?;
     let mut schemes = provider().signature_verification_algorithms.mapping.iter();
     let scheme = schemes.find(|(scheme, _)| *scheme == signed.scheme).and_then(|(_, algorithms)| algorithms.first());
     // TLS 1.3 binds each ECDSA scheme to one curve, and forbids PKCS #1 v1.5.
     let scheme = scheme
         .filter(|it| !is_tls13 || (it.public_key_alg_id() == key.algorithm && !PKCS1.contains(&it.signature_alg_id())))
         .ok_or(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme)?;
-    if key.verifies(scheme.signature_alg_id(), message, signed.signature()) {
+    if key.verify(scheme.signature_alg_id(), message, signed.signature()) {
         Ok(HandshakeSignatureValid::assertion())
     } else {
         Err(certificate.reject(Reason::HandshakeSignature).into())
@@ -78,7 +78,7 @@ pub(crate) fn is_signed_by(certificate: &Certificate<'_>, issuer: &Certificate<'
         let name = x509_parser::objects::oid2sn(oid, x509_parser::objects::oid_registry());
         certificate.reject(Reason::SignatureAlgorithm(name.map_or_else(|_| oid.to_string(), str::to_owned)))
     })?;
-    Ok(Key::of(issuer)?.verifies(algorithm, x509.tbs_certificate.as_ref(), &x509.signature_value.data))
+    Ok(Key::from_certificate(issuer)?.verify(algorithm, x509.tbs_certificate.as_ref(), &x509.signature_value.data))
 }
 
 fn signature_algorithm(parsed: &ParsedAlgorithm<'_>) -> Option<AlgorithmIdentifier> {
@@ -114,7 +114,7 @@ struct Key<'a> {
 }
 
 impl<'a> Key<'a> {
-    fn of(certificate: &'a Certificate<'_>) -> Result<Self, Rejection> {
+    fn from_certificate(certificate: &'a Certificate<'_>) -> Result<Self, Rejection> {
         let info = certificate.x509.public_key();
         let curve =
             info.algorithm.parameters.as_ref().filter(|it| it.tag() == Tag::Oid).and_then(|it| it.as_oid().ok());
@@ -129,10 +129,10 @@ impl<'a> Key<'a> {
         found.map(|(.., algorithm)| Self { algorithm, info }).ok_or_else(|| certificate.reject(Reason::KeyAlgorithm))
     }
 
-    fn verifies(&self, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
+    fn verify(&self, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
         let key = &self.info.subject_public_key.data[..];
         if let Some(key) = self.short_rsa_key() {
-            return verifies_rsa(&key, algorithm, message, signature);
+            return verify_rsa(&key, algorithm, message, signature);
         }
         // ring pairs P-256 and P-384 only with shorter hashes.
         if algorithm == alg_id::ECDSA_SHA512 && self.algorithm == alg_id::ECDSA_P256 {
@@ -158,7 +158,7 @@ impl<'a> Key<'a> {
     }
 }
 
-fn verifies_rsa(key: &RsaPublicKey, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
+fn verify_rsa(key: &RsaPublicKey, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
     let pkcs1 = |scheme: Pkcs1v15Sign, hash: &[u8]| key.verify(scheme, hash, signature).is_ok();
     let pss = |scheme: Pss, hash: &[u8]| key.verify(scheme, hash, signature).is_ok();
     match algorithm {

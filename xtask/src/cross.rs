@@ -23,7 +23,7 @@ pub fn run(project: &Project) -> Result<()> {
     let ring = ring.context("ring is not a dependency")?;
 
     let mut check = Command::new(bin.join("cargo"));
-    process::forget_variables(&mut check, &["CARGO_PKG_", "RUSTUP_", "RUSTFLAGS"]);
+    process::remove_variables(&mut check, &["CARGO_PKG_", "RUSTUP_", "RUSTFLAGS"]);
     check.current_dir(project.root()).env("RUSTC", bin.join("rustc")).env("PATH", process::path_with(&[bin])?);
     check.args(["check", "--locked", "--keep-going", "--target-dir", "target/cross"]);
     for target in TARGETS {

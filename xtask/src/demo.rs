@@ -2,8 +2,8 @@
 //! needs only Deno, then Terraform and Pulumi if they are installed. Each step is verified on disk.
 
 mod embedded;
+mod lifecycle;
 mod pulumi;
-mod story;
 mod terraform;
 
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use clap::Args;
 
 use crate::project::{Profile, Project};
 use crate::tools::{self, Paths, Tool};
-use story::Host;
+use lifecycle::Host;
 
 /// Command-line options.
 #[derive(Args)]
@@ -30,7 +30,7 @@ pub struct Options {
 }
 
 /// The setup for one host.
-struct Stage<'stage> {
+struct HostSetup<'stage> {
     tools: &'stage Paths,
     /// The denobridge executable.
     binary: PathBuf,
@@ -53,12 +53,18 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     let root = scene.path().canonicalize()?;
     println!("\nthe script: {}\nworking in: {}", script.display(), root.display());
 
-    let stage = |name: &str| -> Result<Stage<'_>> {
+    let stage = |name: &str| -> Result<HostSetup<'_>> {
         let folder = root.join(name);
         std::fs::create_dir(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
-        Ok(Stage { tools: &tools, binary: binary.clone(), script: script.clone(), folder, verbose: options.verbose })
+        Ok(HostSetup {
+            tools: &tools,
+            binary: binary.clone(),
+            script: script.clone(),
+            folder,
+            verbose: options.verbose,
+        })
     };
-    let shown = show(&stage, &tools);
+    let shown = run_all_hosts(&stage, &tools);
     if options.keep {
         println!("\nkept: {}", scene.keep().display());
     }
@@ -73,26 +79,28 @@ fn install(project: &Project, options: &Options) -> Result<Paths> {
     tools::find(project, &[Tool::Terraform, Tool::Deno, Tool::PulumiYaml, Tool::Pulumi])
 }
 
-fn show<'stage>(stage: &dyn Fn(&str) -> Result<Stage<'stage>>, tools: &Paths) -> Result<()> {
-    tell("the embedded host", || Ok(embedded::Embedded::prepare(stage("embedded")?)))?;
+fn run_all_hosts<'stage>(stage: &dyn Fn(&str) -> Result<HostSetup<'stage>>, tools: &Paths) -> Result<()> {
+    run_host("the embedded host", || Ok(embedded::Embedded::prepare(stage("embedded")?)))?;
     match tools.find(Tool::Terraform) {
-        Some(program) => tell("terraform", || terraform::Terraform::prepare(stage("terraform")?, program))?,
+        Some(program) => run_host("terraform", || terraform::Terraform::prepare(stage("terraform")?, program))?,
         None => println!("\nterraform 1.11 or newer is not installed: `cargo xtask demo --all` installs it"),
     }
     match (tools.find(Tool::Pulumi), tools.find(Tool::PulumiYaml)) {
-        (Some(program), Some(_)) => tell("pulumi", || pulumi::Pulumi::prepare(stage("pulumi")?, program))?,
+        (Some(program), Some(_)) => run_host("pulumi", || pulumi::Pulumi::prepare(stage("pulumi")?, program))?,
         _ => println!("\npulumi with its YAML host is not installed: `cargo xtask demo --all` installs it"),
     }
     println!("\nall steps passed");
     Ok(())
 }
 
-fn tell<H: Host>(name: &str, prepare: impl FnOnce() -> Result<H>) -> Result<()> {
+fn run_host<H: Host>(name: &str, prepare: impl FnOnce() -> Result<H>) -> Result<()> {
     println!("\n== {name}");
-    prepare().and_then(|mut host| story::tell(&mut host)).with_context(|| format!("the demo failed under {name}"))
+    prepare()
+        .and_then(|mut host| lifecycle::run_lifecycle(&mut host))
+        .with_context(|| format!("the demo failed under {name}"))
 }
 
-impl Stage<'_> {
+impl HostSetup<'_> {
     /// A file in this host's folder.
     fn path(&self, name: &str) -> PathBuf {
         self.folder.join(name)

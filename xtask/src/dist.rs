@@ -89,12 +89,12 @@ fn build(project: &Project, download_url: Option<&str>) -> Result<Target> {
     // Cargo passes its environment to the compiler, where `option_env!` reads the variable.
     cargo.envs(download_url.map(|url| (DOWNLOAD_URL, url)));
     let program = project.build_with(cargo, "denobridge", "denobridge", Profile::Dist)?;
-    let (system, architecture) = this_platform();
+    let (system, architecture) = current_platform();
     Ok(Target { system: system.to_owned(), architecture: architecture.to_owned(), program })
 }
 
 /// Go's names for this operating system and architecture.
-fn this_platform() -> (&'static str, &'static str) {
+fn current_platform() -> (&'static str, &'static str) {
     let system = if std::env::consts::OS == "macos" { "darwin" } else { std::env::consts::OS };
     let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
@@ -108,7 +108,7 @@ fn extras(project: &Project, binaries: &[Target]) -> Result<Extras> {
     let entry = |name: &str, content| Entry { name: name.to_owned(), content, is_program: false };
     let copied = |name: &str| entry(name, Content::File(project.path(name)));
     let third_party = entry("THIRD-PARTY-LICENSES", Content::Bytes(notices::third_party_licences(project)?.into()));
-    let runnable = binaries.iter().find(|target| (&*target.system, &*target.architecture) == this_platform());
+    let runnable = binaries.iter().find(|target| (&*target.system, &*target.architecture) == current_platform());
     let program = match runnable {
         Some(target) => std::path::absolute(&target.program)?,
         None => project.build_binary(Profile::Dev)?,

@@ -7,7 +7,7 @@ mod checks;
 mod effects;
 mod environment;
 mod files;
-mod newer;
+mod next_version;
 mod packages;
 mod programs;
 mod table;
@@ -20,7 +20,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 
 use crate::process;
-use crate::project::{Profile, Project, place_binary};
+use crate::project::{Profile, Project, install_binary};
 use crate::tools::{self, Paths, Tool};
 use environment::Environment;
 
@@ -38,7 +38,7 @@ pub struct Options {
 }
 
 impl Options {
-    fn wants(&self, name: &str) -> bool {
+    fn includes(&self, name: &str) -> bool {
         self.names.is_empty() || self.names.iter().any(|wanted| wanted == name)
     }
 }
@@ -75,7 +75,7 @@ impl Language {
 }
 
 /// The working environment of a run.
-pub struct Workshop<'run> {
+pub struct Workspace<'run> {
     project: &'run Project,
     tools: Paths,
     environment: Environment,
@@ -85,7 +85,7 @@ pub struct Workshop<'run> {
     plugin: PathBuf,
 }
 
-impl Workshop<'_> {
+impl Workspace<'_> {
     fn path(&self, relative: &str) -> PathBuf {
         self.folder.join(relative)
     }
@@ -93,7 +93,7 @@ impl Workshop<'_> {
     /// A command with the tools, the plugin and the language hosts on PATH, isolated from the user's Pulumi settings.
     fn command(&self, program: &Path) -> Result<Command> {
         let mut command = Command::new(program);
-        process::forget_variables(&mut command, &["PULUMI_", "DENOBRIDGE_"]);
+        process::remove_variables(&mut command, &["PULUMI_", "DENOBRIDGE_"]);
         command.current_dir(&self.folder).env("PATH", self.tools.path_variable(&[&self.path("bin")])?);
         command.env("PULUMI_HOME", self.path("home")).env("PULUMI_CONFIG_PASSPHRASE", "languages");
         command.env("DENOBRIDGE_CACHE", self.path("cache"));
@@ -110,14 +110,14 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     let packages = packages::generate(&workshop, options)?;
     let results = checks::check(&workshop, &packages)?;
     if options.names.is_empty() && !options.large {
-        table::keep(project, &results, options.update)?;
+        table::check_or_update(project, &results, options.update)?;
     } else {
         table::print(&results)?;
     }
     programs::run(&workshop, &packages, options)
 }
 
-fn prepare(project: &Project) -> Result<Workshop<'_>> {
+fn prepare(project: &Project) -> Result<Workspace<'_>> {
     let wanted: Vec<Tool> = [
         Tool::Deno,
         Tool::Terraform,
@@ -135,11 +135,11 @@ fn prepare(project: &Project) -> Result<Workshop<'_>> {
         std::fs::remove_dir_all(&folder).with_context(|| format!("failed to remove {}", folder.display()))?;
     }
     let bin = folder.join("bin");
-    let plugin = place_binary(&project.build_binary(Profile::Dev)?, &bin, "pulumi-resource-denobridge")?;
+    let plugin = install_binary(&project.build_binary(Profile::Dev)?, &bin, "pulumi-resource-denobridge")?;
     let hosts = tools.get(Tool::LanguageHosts)?;
     for language in [Language::Nodejs, Language::Python, Language::Go] {
-        place_binary(hosts, &bin, &format!("pulumi-language-{}", language.name()))?;
+        install_binary(hosts, &bin, &format!("pulumi-language-{}", language.name()))?;
     }
-    place_binary(tools.get(Tool::PulumiJava)?, &bin, "pulumi-language-java")?;
-    Ok(Workshop { project, tools, environment, folder, plugin })
+    install_binary(tools.get(Tool::PulumiJava)?, &bin, "pulumi-language-java")?;
+    Ok(Workspace { project, tools, environment, folder, plugin })
 }

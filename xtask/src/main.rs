@@ -78,7 +78,7 @@ enum Task {
 
 fn main() -> ExitCode {
     // Print the chain of causes without a backtrace.
-    match perform(Arguments::parse()) {
+    match run_task(Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             let causes: Vec<String> = error.chain().map(ToString::to_string).collect();
@@ -88,7 +88,7 @@ fn main() -> ExitCode {
     }
 }
 
-fn perform(arguments: Arguments) -> Result<()> {
+fn run_task(arguments: Arguments) -> Result<()> {
     let project = Project::locate();
     match arguments.task {
         Task::Tools { peers: _ } => tools::install(&project, &Tool::for_all_suites().collect::<Vec<_>>()).map(drop),

@@ -86,7 +86,7 @@ pub fn path_with(folders: &[&Path]) -> Result<OsString> {
 }
 
 /// Removes the environment variables that start with one of `prefixes`, so that user settings have no effect.
-pub fn forget_variables(command: &mut Command, prefixes: &[&str]) {
+pub fn remove_variables(command: &mut Command, prefixes: &[&str]) {
     for (name, _) in std::env::vars_os() {
         if prefixes.iter().any(|prefix| starts_with(&name, prefix)) {
             command.env_remove(&name);
@@ -96,8 +96,8 @@ pub fn forget_variables(command: &mut Command, prefixes: &[&str]) {
 
 /// Removes the variables that `cargo run` set for xtask. The build script of `ring` depends on them, so a nested Cargo
 /// command that inherits them rebuilds most of the workspace.
-pub fn forget_package_variables(command: &mut Command) {
-    forget_variables(command, &["CARGO_PKG_", "CARGO_MANIFEST_"]);
+pub fn remove_package_variables(command: &mut Command) {
+    remove_variables(command, &["CARGO_PKG_", "CARGO_MANIFEST_"]);
 }
 
 fn starts_with(name: &OsStr, prefix: &str) -> bool {

@@ -29,7 +29,7 @@ impl Project {
     }
 
     /// A tree elsewhere.
-    pub fn at(root: &Path) -> Self {
+    pub fn with_root(root: &Path) -> Self {
         Self { root: root.to_path_buf() }
     }
 
@@ -81,13 +81,13 @@ impl Project {
     /// A Cargo command in the repository root. Uses the Cargo that started xtask.
     pub fn cargo(&self) -> Command {
         let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        process::forget_package_variables(command.current_dir(&self.root));
+        process::remove_package_variables(command.current_dir(&self.root));
         command
     }
 }
 
 /// Links `binary` into `directory` as `name`. Hosts find plugins by file name, and denobridge selects its mode by it.
-pub fn place_binary(binary: &Path, directory: &Path, name: &str) -> Result<PathBuf> {
+pub fn install_binary(binary: &Path, directory: &Path, name: &str) -> Result<PathBuf> {
     let placed = directory.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
     std::fs::create_dir_all(directory).with_context(|| format!("failed to create {}", directory.display()))?;
     link_or_copy(binary, &placed).with_context(|| format!("failed to place {}", placed.display()))?;

@@ -42,7 +42,7 @@ fn python(project: &Project, tools: &Paths) -> Result<Command> {
     // Python helpers must find this interpreter first, because a version manager's `python3` shim starts slowly.
     let interpreter_folder = interpreter.parent().context("the Python interpreter has no directory")?;
     let mut python = Command::new(interpreter);
-    process::forget_package_variables(python.current_dir(project.path("tests/released")));
+    process::remove_package_variables(python.current_dir(project.path("tests/released")));
     python.env("DENOBRIDGE_TEST_BINARY", project.build_binary(Profile::Dev)?);
     python.env("PATH", process::path_with(&[tools.bin(), interpreter_folder])?);
     Ok(python)

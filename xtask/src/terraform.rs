@@ -16,7 +16,7 @@ pub fn cli_configuration(overrides: &[(&str, &Path)]) -> String {
 
 /// Isolates a Terraform command from the user's settings.
 pub fn isolate(command: &mut Command, cli_configuration: &Path) {
-    process::forget_variables(command, &["TF_"]);
+    process::remove_variables(command, &["TF_"]);
     command.env("TF_CLI_CONFIG_FILE", cli_configuration).env("CHECKPOINT_DISABLE", "1").env("TF_IN_AUTOMATION", "1");
 }
 

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 
-use self::jobs::{Finished, Job};
+use self::jobs::{FinishedJob, Job};
 use crate::project::Project;
 use crate::suite::{Program, Suite};
 use crate::tools::{self, Paths, Tool};
@@ -25,7 +25,7 @@ use crate::{differential, process, released};
 const SYSTEM_PROGRAMS: [&str; 4] = ["pgrep", "pkill", "ps", "strip"];
 
 /// The test that mounts a small file system, which many containers forbid.
-const FULL_DISK_TEST: &str = "faults::full_disk_leaves_no_partial_install";
+const FULL_DISK_TEST: &str = "failures::full_disk_leaves_no_partial_install";
 
 /// The longest test executable.
 const END_TO_END: &str = "denobridge test end_to_end";
@@ -107,7 +107,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
             "`{program}` was not found on PATH\nhint: install the prerequisites in docs/contributing/testing.md"
         );
     }
-    let mut parts = Parts::default();
+    let mut parts = StepTimings::default();
     if !options.no_lint {
         parts.run("formatting, licences and links", || {
             process::run(project.cargo().args(["fmt", "--all", "--check"]))?;
@@ -150,7 +150,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 /// Runs the steps that need only the Rust toolchain.
-fn compile(project: &Project, options: &Options, parts: &mut Parts) -> Result<()> {
+fn compile(project: &Project, options: &Options, parts: &mut StepTimings) -> Result<()> {
     if options.runs_linters() {
         parts.run("clippy", || {
             let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
@@ -177,7 +177,7 @@ fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Option
     let end_to_end = end_to_end.context("Cargo did not build the end-to-end tests")?;
     let others = suite.programs().filter(|program| program.label != END_TO_END);
     if options.quick {
-        let skipped = skipping(QUICK_SKIPPED_TESTS);
+        let skipped = skip_arguments(QUICK_SKIPPED_TESTS);
         let units = others.filter(|program| !program.is_integration_test());
         let units = units.map(|program| job(&program.label, program, &skipped));
         return [job(END_TO_END, end_to_end, &QUICK_CASES)].into_iter().chain(units).collect();
@@ -201,15 +201,15 @@ fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Option
 fn split_cases<'a>(names: impl Iterator<Item = &'a str>) -> [Vec<&'a str>; 2] {
     let (critical, others): (Vec<_>, Vec<_>) =
         names.partition(|name| CRITICAL_WORDS.iter().any(|word| name.contains(word)));
-    [others, critical].map(|skipped| [vec!["--exact"], skipping(skipped)].concat())
+    [others, critical].map(|skipped| [vec!["--exact"], skip_arguments(skipped)].concat())
 }
 
-fn skipping<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
+fn skip_arguments<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
     names.into_iter().flat_map(|name| ["--skip", name]).collect()
 }
 
 /// Prints the durations, then the failures. Failures come last so that a truncated log still shows them.
-fn report(mut finished: Vec<Finished>) -> Result<()> {
+fn report(mut finished: Vec<FinishedJob>) -> Result<()> {
     finished.sort_by_key(|job| Reverse(job.duration));
     println!("\nsuite durations (suites overlap):");
     for job in &finished {
@@ -290,9 +290,9 @@ pub fn end_to_end(
 
 /// The completed steps and their durations.
 #[derive(Default)]
-struct Parts(Vec<(&'static str, Duration)>);
+struct StepTimings(Vec<(&'static str, Duration)>);
 
-impl Parts {
+impl StepTimings {
     fn run<T>(&mut self, name: &'static str, part: impl FnOnce() -> Result<T>) -> Result<T> {
         println!("\n== {name}");
         let started = Instant::now();

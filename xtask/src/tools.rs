@@ -61,11 +61,11 @@ impl Paths {
 /// How a tool was obtained.
 enum Origin {
     OnPath,
-    Kept,
-    Made { how: &'static str, took: Duration },
+    Cached,
+    Installed { how: &'static str, took: Duration },
 }
 
-struct Found {
+struct ResolvedTool {
     path: PathBuf,
     version: String,
     origin: Origin,
@@ -80,7 +80,9 @@ pub fn install(project: &Project, wanted: &[Tool]) -> Result<Paths> {
         let located = locate(project, &store, tool)?;
         let tool_found = match located {
             Some(located) => located,
-            None => make(project, &store, tool).with_context(|| format!("failed to install {}", tool.name()))?,
+            None => {
+                install_tool(project, &store, tool).with_context(|| format!("failed to install {}", tool.name()))?
+            }
         };
         report(tool, &tool_found);
         found.insert(tool, tool_found.path);
@@ -103,29 +105,29 @@ pub fn find(project: &Project, wanted: &[Tool]) -> Result<Paths> {
     Ok(Paths { bin: store.bin(), found })
 }
 
-fn report(tool: Tool, found: &Found) {
+fn report(tool: Tool, found: &ResolvedTool) {
     let what = match &found.origin {
         Origin::OnPath => "found on PATH".to_owned(),
-        Origin::Kept => "already there".to_owned(),
-        Origin::Made { how, took } => format!("{how} in {:.0} s", took.as_secs_f64()),
+        Origin::Cached => "already there".to_owned(),
+        Origin::Installed { how, took } => format!("{how} in {:.0} s", took.as_secs_f64()),
     };
     println!("{:<36} {:<10} {what}: {}", tool.name(), found.version, found.path.display());
 }
 
 /// Finds a recent enough version on PATH, or else an earlier installation.
-fn locate(project: &Project, store: &Store, tool: Tool) -> Result<Option<Found>> {
+fn locate(project: &Project, store: &Store, tool: Tool) -> Result<Option<ResolvedTool>> {
     let on_path = match tool {
-        Tool::Deno => deno::on_path(),
+        Tool::Deno => deno::system_deno(),
         Tool::Pulumi => pulumi_on_path(),
         // Expected output and benchmark results depend on the exact versions of the others.
         _ => None,
     };
     if let Some((path, version)) = on_path {
-        return Ok(Some(Found { path, version, origin: Origin::OnPath }));
+        return Ok(Some(ResolvedTool { path, version, origin: Origin::OnPath }));
     }
     let recipe = recipe(project, store, tool)?;
-    let kept = store.kept(&recipe);
-    Ok(kept.map(|path| Found { path, version: recipe.version, origin: Origin::Kept }))
+    let kept = store.cached(&recipe);
+    Ok(kept.map(|path| ResolvedTool { path, version: recipe.version, origin: Origin::Cached }))
 }
 
 fn recipe(project: &Project, store: &Store, tool: Tool) -> Result<Recipe> {
@@ -140,7 +142,7 @@ fn recipe(project: &Project, store: &Store, tool: Tool) -> Result<Recipe> {
     }
 }
 
-fn make(project: &Project, store: &Store, tool: Tool) -> Result<Found> {
+fn install_tool(project: &Project, store: &Store, tool: Tool) -> Result<ResolvedTool> {
     let started = Instant::now();
     let recipe = recipe(project, store, tool)?;
     let (how, path) = match tool.source()? {
@@ -154,7 +156,7 @@ fn make(project: &Project, store: &Store, tool: Tool) -> Result<Found> {
         Source::Python(environment) => ("installed from PyPI", environment.install(project, store)?),
         Source::LanguagePackages => ("installed from npm and PyPI", languages::install(project, store, &recipe)?),
     };
-    Ok(Found { path, version: recipe.version, origin: Origin::Made { how, took: started.elapsed() } })
+    Ok(ResolvedTool { path, version: recipe.version, origin: Origin::Installed { how, took: started.elapsed() } })
 }
 
 fn terraform_on_path() -> Option<PathBuf> {

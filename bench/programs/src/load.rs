@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use denobridge_bench_procfs::Process;
 
 /// The cost of one kind of call, in microseconds.
-pub struct Measured {
+pub struct Measurement {
     /// The server's CPU time per call.
     pub cpu_us: f64,
     /// The elapsed time per call, which is the inverse of the throughput.
@@ -27,7 +27,7 @@ pub async fn run<C: Clone + Send + 'static, F>(
     calls: usize,
     parallel: usize,
     call: fn(C, usize) -> F,
-) -> Result<Measured>
+) -> Result<Measurement>
 where
     F: Future<Output = Result<()>> + Send + 'static,
 {
@@ -60,5 +60,5 @@ where
     latencies.sort_unstable();
     let p99 = latencies.get(calls * 99 / 100).context("no calls were made")?;
     let per_call = |total: Duration| total.as_secs_f64() * 1e6 / calls as f64;
-    Ok(Measured { cpu_us: per_call(cpu), elapsed_us: per_call(elapsed), p99_us: p99.as_secs_f64() * 1e6 })
+    Ok(Measurement { cpu_us: per_call(cpu), elapsed_us: per_call(elapsed), p99_us: p99.as_secs_f64() * 1e6 })
 }

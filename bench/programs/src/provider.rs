@@ -16,10 +16,10 @@ const THING_TYPES: usize = 500;
 struct Empty {}
 
 /// A resource without attributes, which isolates the framework's overhead.
-struct Empties;
+struct EmptyResource;
 
 #[resource]
-impl Resource for Empties {
+impl Resource for EmptyResource {
     type Model = Empty;
 
     async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Empty> {
@@ -74,10 +74,10 @@ struct Endpoint {
 }
 
 /// A resource of ordinary size.
-struct Things;
+struct ThingResource;
 
 #[resource]
-impl Resource for Things {
+impl Resource for ThingResource {
     type Model = Thing;
 
     async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Thing> {
@@ -99,9 +99,9 @@ impl Resource for Things {
 }
 
 fn provider() -> Result<impl denobridge_core::Provider, BuildError> {
-    let mut builder = ProviderBuilder::new("bench").add_resource("bench_empty", Empties);
+    let mut builder = ProviderBuilder::new("bench").add_resource("bench_empty", EmptyResource);
     for number in 0..THING_TYPES {
-        builder = builder.add_resource(format!("bench_thing_{number:03}"), Things);
+        builder = builder.add_resource(format!("bench_thing_{number:03}"), ThingResource);
     }
     builder.build()
 }
@@ -113,15 +113,15 @@ async fn main() -> ExitCode {
     }
     let provider = match provider() {
         Ok(provider) => Arc::new(provider),
-        Err(error) => return failed(&error),
+        Err(error) => return report_failure(&error),
     };
     match serve(provider, ServeOptions::new("registry.terraform.io/denobridge/bench")).await {
         Ok(()) => ExitCode::SUCCESS,
-        Err(error) => failed(&error),
+        Err(error) => report_failure(&error),
     }
 }
 
-fn failed(error: &dyn std::error::Error) -> ExitCode {
+fn report_failure(error: &dyn std::error::Error) -> ExitCode {
     eprintln!("{error}");
     ExitCode::FAILURE
 }

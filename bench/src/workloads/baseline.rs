@@ -1,7 +1,7 @@
 //! Compares two denobridge executables, such as a static and a dynamic build.
 
 use anyhow::Result;
-use xtask::project::place_binary;
+use xtask::project::install_binary;
 use xtask::tools::Tool;
 
 use crate::bench::Bench;
@@ -13,14 +13,14 @@ use crate::table::Table;
 const STARTS_PER_ROUND: u32 = 25;
 
 /// The largest ratio that the noise between two runs of one executable explains.
-const NO_LOSS: f64 = 1.1;
+const NOISE_TOLERANCE: f64 = 1.1;
 
 pub fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::TimeProvider])?;
     let (provider, count) = (tools.get(Tool::TimeProvider)?, bench.scaled(1000).to_string());
     let engine = Engine::new(bench, &tools)?;
     let name = engine.denobridge.file_name().unwrap_or_default().to_string_lossy();
-    let baseline = place_binary(bench.baseline()?, &bench.directory()?, &name)?;
+    let baseline = install_binary(bench.baseline()?, &bench.directory()?, &name)?;
     let plugins = [engine.denobridge.as_path(), &baseline];
     let starts = bench.rounds() * bench.scaled(STARTS_PER_ROUND);
     let [start, baseline_start] = Samples::collect(starts, &plugins, |plugin| engine.measure(plugin, &[&"start"]))?;
@@ -31,8 +31,8 @@ pub fn run(bench: &Bench) -> Result<Table> {
     let mut table = Table::new("The Pulumi plugin, compared with another build", &columns);
     table.row("denobridge", &start)?;
     table.row("baseline", &baseline_start)?;
-    table.target("time / baseline", start.ratio(&baseline_start, "elapsed_ms")?, NO_LOSS);
-    table.target("memory / baseline", start.ratio(&baseline_start, "resident_mib")?, NO_LOSS);
-    table.target("lifecycle CPU / baseline", crud.ratio(&baseline_crud, "cycle")?, NO_LOSS);
+    table.target("time / baseline", start.ratio(&baseline_start, "elapsed_ms")?, NOISE_TOLERANCE);
+    table.target("memory / baseline", start.ratio(&baseline_start, "resident_mib")?, NOISE_TOLERANCE);
+    table.target("lifecycle CPU / baseline", crud.ratio(&baseline_crud, "cycle")?, NOISE_TOLERANCE);
     Ok(table)
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::bench::Bench;
 use crate::samples::Samples;
 use crate::table::Table;
-use crate::terraform::{self, INTEGRATIONS, PHASES, RESOURCE, Terraform, project, scripted};
+use crate::terraform::{self, INTEGRATIONS, PHASES, RESOURCE, Terraform, project, script_configuration};
 
 pub fn run(bench: &Bench) -> Result<Table> {
     let terraform = Terraform::new(bench)?;
@@ -21,7 +21,7 @@ pub fn run(bench: &Bench) -> Result<Table> {
         integration("verbose", json!({"on": {"*": {"log": {"level": "info", "message": line}, "stderr": line}}}));
 
     let count = bench.scaled(2000);
-    let configuration = scripted(RESOURCE, count, "resource.ts");
+    let configuration = script_configuration(RESOURCE, count, "resource.ts");
     let project_with = |integrations: Value| {
         let directory = project(bench, &configuration)?;
         std::fs::write(directory.join(INTEGRATIONS), integrations.to_string())?;

@@ -37,7 +37,7 @@ pub fn run(bench: &Bench) -> Result<Table> {
     let (binary, services) = (bench.binary()?, bench.scaled(SERVICES));
     let mut command = Command::new(tools.get(Tool::Python)?);
     command.args(["-m", "benchmark.migration", &services.to_string()]).env("DENOBRIDGE", &binary);
-    fixture::with(bench, command, |workspace: Workspace| {
+    fixture::with_fixture(bench, command, |workspace: Workspace| {
         let mut round = 0;
         let [samples] = bench.compare(&[()], |()| {
             round += 1;

@@ -11,7 +11,8 @@ use crate::table::Table;
 use crate::terraform::{INTEGRATIONS, Terraform, project};
 use crate::usage;
 
-const BY_HAND: &str = "terraform plan -out=tfplan && terraform show -json tfplan > /dev/null && terraform apply tfplan";
+const MANUAL_COMMANDS: &str =
+    "terraform plan -out=tfplan && terraform show -json tfplan > /dev/null && terraform apply tfplan";
 
 /// The built-in `terraform_data` is the cheapest resource, so it shows the largest relative cost.
 pub fn run(bench: &Bench) -> Result<Table> {
@@ -27,7 +28,7 @@ pub fn run(bench: &Bench) -> Result<Table> {
         let mut command = terraform.command(if *is_checked { &denobridge } else { Path::new("sh") }, &directory)?;
         match is_checked {
             true => command.args(["run", "--integrations", INTEGRATIONS, "--", "terraform", "apply", "-auto-approve"]),
-            false => command.args(["-c", BY_HAND]),
+            false => command.args(["-c", MANUAL_COMMANDS]),
         };
         let mut own = Duration::ZERO;
         // The first process is the command itself. It is idle while Terraform applies, so the last sample is exact.

@@ -58,7 +58,7 @@ fn measure(bench: &Bench, tools: &Paths, order: &[usize], limit: Option<&str>) -
     let pulumi = |arguments: &[&str]| {
         let mut command = Command::new(tools.get(Tool::Pulumi)?);
         xtask::pulumi::isolate(&mut command, &directory.join("home"), &directory);
-        process::forget_variables(&mut command, &["DENOBRIDGE_"]);
+        process::remove_variables(&mut command, &["DENOBRIDGE_"]);
         command.envs(limit.map(|limit| ("DENOBRIDGE_MAX_DENO_PROCESSES", limit)));
         command.current_dir(&directory).env("PATH", tools.path_variable(&[&directory])?);
         command.args(arguments).args(["--non-interactive", "--color=never"]);

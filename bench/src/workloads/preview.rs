@@ -76,7 +76,7 @@ fn run(bench: &Bench, provider: Tool, resources: usize, title: &str) -> Result<T
     let mut command = Command::new(tools.get(Tool::Python)?);
     command.args(["-m", "benchmark", &resources.to_string()]).arg(bench.binary()?).arg(tools.get(Tool::GoBridge)?);
     let provider = tools.get(provider)?;
-    fixture::with(bench, command, |[ours, go]: [Bridge; 2]| {
+    fixture::with_fixture(bench, command, |[ours, go]: [Bridge; 2]| {
         let case = |name, bridge, options| Case { name, bridge, provider, options, resources };
         let whole = [case("--modules", &ours, vec!["--modules"]), case("Go bridge", &go, Vec::new())];
         let include = vec!["--include", &ours.types];

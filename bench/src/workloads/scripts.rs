@@ -8,22 +8,25 @@ use xtask::tools::Tool;
 use crate::bench::{Bench, PROGRAMS};
 use crate::samples;
 use crate::table::Table;
-use crate::terraform::{self, PHASES, RESOURCE, SCRIPT, Terraform, project, scripted};
+use crate::terraform::{self, PHASES, RESOURCE, SCRIPT, Terraform, project, script_configuration};
 
 /// The baseline is `time_static`, a Go resource that does no work. The built-in `terraform_data` shows Terraform's own cost.
-pub fn under_terraform(bench: &Bench) -> Result<Table> {
+pub fn terraform_overhead(bench: &Bench) -> Result<Table> {
     let terraform = Terraform::new(bench)?;
     // Terraform itself takes minutes to destroy a few thousand data sources.
     let [count, reads, scripts] = [500, 500, 100].map(|size| bench.scaled(size));
     let native = |kind: &str, body: &str| format!("resource \"{kind}\" \"bench\" {{\ncount = {count}\n{body}\n}}\n");
-    let many_scripts = project(bench, &scripted(RESOURCE, scripts, "${count.index}.ts"))?;
+    let many_scripts = project(bench, &script_configuration(RESOURCE, scripts, "${count.index}.ts"))?;
     (0..scripts).try_for_each(|index| std::fs::write(many_scripts.join(format!("{index}.ts")), SCRIPT))?;
     let (reads_name, scripts_name) = (format!("{reads} data source reads"), format!("{scripts} different scripts"));
     let cases = [
-        ("scripted", project(bench, &scripted(RESOURCE, count, "resource.ts"))?),
+        ("scripted", project(bench, &script_configuration(RESOURCE, count, "resource.ts"))?),
         ("time_static", project(bench, &native("time_static", ""))?),
         ("terraform_data", project(bench, &native("terraform_data", r#"input = "item-${count.index}""#))?),
-        (reads_name.as_str(), project(bench, &scripted(r#"data "denobridge_datasource""#, reads, "resource.ts"))?),
+        (
+            reads_name.as_str(),
+            project(bench, &script_configuration(r#"data "denobridge_datasource""#, reads, "resource.ts"))?,
+        ),
         (scripts_name.as_str(), many_scripts),
     ];
     let measured = bench.compare(&cases, |(_, directory)| terraform.lifecycle(directory, 10))?;

@@ -6,25 +6,25 @@ use super::{ObjectType, Type, Value, ValueKind};
 
 /// A list of decoded elements.
 pub(super) fn list(element: &Type, mut items: Vec<Value>) -> Value {
-    let element = settle(element, &mut items.iter_mut());
+    let element = infer_element_type(element, &mut items.iter_mut());
     Value::list(element, items)
 }
 
 /// A set of decoded elements.
 pub(super) fn set(element: &Type, mut items: Vec<Value>) -> Value {
-    let element = settle(element, &mut items.iter_mut());
+    let element = infer_element_type(element, &mut items.iter_mut());
     Value::set(element, items)
 }
 
 /// A map of decoded elements by normalised key. The last duplicate key wins.
 pub(super) fn map(element: &Type, mut entries: Vec<(Arc<str>, Value)>) -> Value {
-    let element = settle(element, &mut entries.iter_mut().map(|(_, value)| value));
+    let element = infer_element_type(element, &mut entries.iter_mut().map(|(_, value)| value));
     ValueKind::Map(element, Arc::new(entries.into_iter().collect())).into()
 }
 
 /// Infers a dynamic element type from the elements, as go-cty does. Untyped nulls and unknowns take that type. If the
 /// elements differ, go-cty panics; here the element type stays dynamic and each element keeps its own type.
-fn settle(declared: &Type, items: &mut dyn Iterator<Item = &mut Value>) -> Type {
+fn infer_element_type(declared: &Type, items: &mut dyn Iterator<Item = &mut Value>) -> Type {
     if !declared.has_dynamic() {
         return declared.clone();
     }
@@ -49,7 +49,7 @@ fn settle(declared: &Type, items: &mut dyn Iterator<Item = &mut Value>) -> Type 
 }
 
 /// The message for an object without some of its attributes.
-pub(super) fn missing_attributes(object: &ObjectType, has: impl Fn(&str) -> bool) -> String {
+pub(super) fn missing_attributes_message(object: &ObjectType, has: impl Fn(&str) -> bool) -> String {
     let missing: Vec<String> =
         object.attributes.keys().filter(|name| !has(name)).map(|name| format!("{name:?}")).collect();
     match missing.as_slice() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::failure::Failure;
+use super::error::TraversalError;
 use super::{ObjectType, Type, Value, canonical};
 
 impl Type {
@@ -44,14 +44,16 @@ impl Type {
 }
 
 /// A type mismatch error. It names the types but never the value.
-pub(super) fn kind_mismatch(value: &Value, wanted: &Type) -> Failure {
-    Failure::new(format!("{wanted} required, but received {}", value.ty()))
+pub(super) fn kind_mismatch(value: &Value, wanted: &Type) -> TraversalError {
+    TraversalError::new(format!("{wanted} required, but received {}", value.ty()))
 }
 
 /// The error for an object whose attribute names do not match its type.
-pub(super) fn missing_or_unsupported(attributes: &BTreeMap<Arc<str>, Value>, object: &ObjectType) -> Failure {
+pub(super) fn attribute_mismatch(attributes: &BTreeMap<Arc<str>, Value>, object: &ObjectType) -> TraversalError {
     match attributes.keys().find(|name| !object.attributes.contains_key(*name)) {
-        Some(name) => Failure::new(format!("unsupported attribute {name:?}")),
-        None => Failure::new(canonical::missing_attributes(object, |name| attributes.contains_key(name))),
+        Some(name) => TraversalError::new(format!("unsupported attribute {name:?}")),
+        None => {
+            TraversalError::new(canonical::missing_attributes_message(object, |name| attributes.contains_key(name)))
+        }
     }
 }

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use serde_json::Value as Json;
 use thiserror::Error;
 
-use super::conform::{kind_mismatch, missing_or_unsupported};
-use super::failure::{Failure, too_deep};
+use super::conform::{attribute_mismatch, kind_mismatch};
+use super::error::{TraversalError, too_deep};
 use super::value::normalize;
 use super::{Number, NumberError, ObjectType, Path, PathStep, Type, Value, ValueKind, canonical, type_json};
 use crate::limits::MAX_DEPTH;
@@ -20,7 +20,7 @@ pub use super::json_numbers::{number, parse};
 
 /// A JSON encoding or decoding error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{}{message}", super::msgpack::at(path))]
+#[error("{}{message}", super::msgpack::path_prefix(path))]
 pub struct JsonError {
     /// The attribute path.
     pub path: Path,
@@ -28,8 +28,8 @@ pub struct JsonError {
     pub message: String,
 }
 
-impl From<Failure> for JsonError {
-    fn from(failure: Failure) -> Self {
+impl From<TraversalError> for JsonError {
+    fn from(failure: TraversalError) -> Self {
         let (path, message) = failure.into_parts();
         Self { path, message }
     }
@@ -41,8 +41,8 @@ impl From<Failure> for JsonError {
 /// Fails if the input is invalid for `ty` or exceeds [`crate::limits`].
 pub fn decode(bytes: &[u8], ty: &Type) -> Result<Value, JsonError> {
     // The parser's message has a position and quotes at most one character.
-    let json: Json = parse(super::utf8::repaired(bytes).as_bytes())
-        .map_err(|error| Failure::new(format!("invalid JSON: {error}")))?;
+    let json: Json = parse(super::utf8::decode_lossy(bytes).as_bytes())
+        .map_err(|error| TraversalError::new(format!("invalid JSON: {error}")))?;
     from_json(&json, ty)
 }
 
@@ -78,7 +78,7 @@ pub fn implied_type(json: &Json) -> Type {
     }
 }
 
-fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, Failure> {
+fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, TraversalError> {
     if json.is_null() {
         return Ok(Value::null(ty.clone()));
     }
@@ -98,66 +98,70 @@ fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, Failure> {
         (Type::Object(object), Json::Object(entries)) => read_object(entries, object, depth),
         (Type::Tuple(types), Json::Array(items)) => read_tuple(items, types, depth),
         (Type::Dynamic, Json::Object(entries)) => read_dynamic(entries, depth),
-        (Type::List(_) | Type::Set(_) | Type::Tuple(_), _) => Err(Failure::new("an array is required")),
-        _ => Err(Failure::new("an object is required")),
+        (Type::List(_) | Type::Set(_) | Type::Tuple(_), _) => Err(TraversalError::new("an array is required")),
+        _ => Err(TraversalError::new("an object is required")),
     }
 }
 
-fn read_bool(json: &Json) -> Result<Value, Failure> {
+fn read_bool(json: &Json) -> Result<Value, TraversalError> {
     match json {
         Json::Bool(value) => Ok(Value::bool(*value)),
-        Json::String(text) => super::convert::parse_bool(text).map(Value::bool).map_err(Failure::new),
-        _ => Err(Failure::new("bool is required")),
+        Json::String(text) => super::convert::parse_bool(text).map(Value::bool).map_err(TraversalError::new),
+        _ => Err(TraversalError::new("bool is required")),
     }
 }
 
-fn read_number(json: &Json) -> Result<Value, Failure> {
+fn read_number(json: &Json) -> Result<Value, TraversalError> {
     let number: Result<Number, NumberError> = match json {
         Json::Number(number) => number.to_string().parse(),
         Json::String(text) => text.parse(),
         _ => Err(NumberError::NotANumber),
     };
-    number.map(Value::number).map_err(|error| Failure::new(error.to_string()))
+    number.map(Value::number).map_err(|error| TraversalError::new(error.to_string()))
 }
 
 /// A number keeps the digits it was written with, as in go-cty (but the parser writes `1e3` as `1e+3`).
-fn read_string(json: &Json) -> Result<Value, Failure> {
+fn read_string(json: &Json) -> Result<Value, TraversalError> {
     match json {
         Json::String(text) => Ok(Value::string(text)),
         Json::Number(number) => Ok(Value::string(number.to_string())),
         Json::Bool(value) => Ok(Value::string(if *value { "true" } else { "false" })),
-        _ => Err(Failure::new("string is required")),
+        _ => Err(TraversalError::new("string is required")),
     }
 }
 
-fn read_elements(items: &[Json], element: &Type, depth: usize) -> Result<Vec<Value>, Failure> {
+fn read_elements(items: &[Json], element: &Type, depth: usize) -> Result<Vec<Value>, TraversalError> {
     let read_one =
         |(index, item): (usize, &Json)| read(item, element, depth).map_err(|failure| failure.at_index(index));
     items.iter().enumerate().map(read_one).collect()
 }
 
-fn read_map(entries: &serde_json::Map<String, Json>, element: &Type, depth: usize) -> Result<Value, Failure> {
+fn read_map(entries: &serde_json::Map<String, Json>, element: &Type, depth: usize) -> Result<Value, TraversalError> {
     let mut values = Vec::with_capacity(entries.len());
     for (key, json) in entries {
         let key = normalize(key);
         match read(json, element, depth) {
             Ok(value) => values.push((key, value)),
-            Err(failure) => return Err(failure.within(PathStep::Key(key))),
+            Err(failure) => return Err(failure.with_parent(PathStep::Key(key))),
         }
     }
     Ok(canonical::map(element, values))
 }
 
-fn read_object(entries: &serde_json::Map<String, Json>, object: &ObjectType, depth: usize) -> Result<Value, Failure> {
+fn read_object(
+    entries: &serde_json::Map<String, Json>,
+    object: &ObjectType,
+    depth: usize,
+) -> Result<Value, TraversalError> {
     let mut attributes = BTreeMap::new();
     for (given, json) in entries {
         let known = object.attributes.get_key_value(given.as_str());
         let Some((name, ty)) = known.or_else(|| object.attributes.get_key_value(&*normalize(given))) else {
-            return Err(Failure::new(format!("unsupported attribute {given:?}")));
+            return Err(TraversalError::new(format!("unsupported attribute {given:?}")));
         };
         match read(json, ty, depth) {
             Ok(value) => attributes.insert(Arc::clone(name), value),
-            Err(failure) => return Err(failure.within(PathStep::Attribute(Arc::clone(name)))),
+            Err(failure) => return Err(failure.with_parent(PathStep::Attribute(Arc::clone(name)))),
         };
     }
     if attributes.len() < object.attributes.len() {
@@ -168,32 +172,32 @@ fn read_object(entries: &serde_json::Map<String, Json>, object: &ObjectType, dep
     Ok(ValueKind::Object(Arc::new(attributes)).into())
 }
 
-fn read_tuple(items: &[Json], types: &[Type], depth: usize) -> Result<Value, Failure> {
+fn read_tuple(items: &[Json], types: &[Type], depth: usize) -> Result<Value, TraversalError> {
     if items.len() != types.len() {
         let amount = if items.len() > types.len() { "too many" } else { "not enough" };
-        return Err(Failure::new(format!("{amount} tuple elements (need {})", types.len())));
+        return Err(TraversalError::new(format!("{amount} tuple elements (need {})", types.len())));
     }
     let read_one =
         |(index, (item, ty)): (usize, (&Json, &Type))| read(item, ty, depth).map_err(|failure| failure.at_index(index));
-    let items: Result<Vec<Value>, Failure> = items.iter().zip(types).enumerate().map(read_one).collect();
+    let items: Result<Vec<Value>, TraversalError> = items.iter().zip(types).enumerate().map(read_one).collect();
     items.map(Value::tuple)
 }
 
-fn read_dynamic(entries: &serde_json::Map<String, Json>, depth: usize) -> Result<Value, Failure> {
+fn read_dynamic(entries: &serde_json::Map<String, Json>, depth: usize) -> Result<Value, TraversalError> {
     if let Some(key) = entries.keys().find(|key| !matches!(key.as_str(), "type" | "value")) {
-        return Err(Failure::new(format!("invalid key {key:?} in dynamically-typed value")));
+        return Err(TraversalError::new(format!("invalid key {key:?} in dynamically-typed value")));
     }
-    let ty = entries.get("type").ok_or_else(|| Failure::new("missing type in dynamically-typed value"))?;
-    let value = entries.get("value").ok_or_else(|| Failure::new("missing value in dynamically-typed value"))?;
+    let ty = entries.get("type").ok_or_else(|| TraversalError::new("missing type in dynamically-typed value"))?;
+    let value = entries.get("value").ok_or_else(|| TraversalError::new("missing value in dynamically-typed value"))?;
     // Types are small, so serialize them again to reuse the type parser.
-    let ty =
-        type_json::decode_within(ty.to_string().as_bytes(), depth).map_err(|error| Failure::new(error.to_string()))?;
+    let ty = type_json::decode_with_depth(ty.to_string().as_bytes(), depth)
+        .map_err(|error| TraversalError::new(error.to_string()))?;
     read(value, &ty.to_value_type(), depth)
 }
 
-fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, Failure> {
+fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, TraversalError> {
     if !value.is_known() {
-        return Err(Failure::new("value is not known"));
+        return Err(TraversalError::new("value is not known"));
     }
     if *ty == Type::Dynamic {
         return write_dynamic(value, depth);
@@ -216,8 +220,8 @@ fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, Failure> {
         (ValueKind::Map(_, entries), Type::Map(element)) => {
             let mut json = serde_json::Map::with_capacity(entries.len());
             for (key, item) in entries.iter() {
-                let item =
-                    write(item, element, depth).map_err(|failure| failure.within(PathStep::Key(Arc::clone(key))))?;
+                let item = write(item, element, depth)
+                    .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
                 json.insert(key.to_string(), item);
             }
             Ok(Json::Object(json))
@@ -227,27 +231,35 @@ fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, Failure> {
     }
 }
 
-fn write_elements<'v>(items: impl Iterator<Item = (&'v Value, &'v Type)>, depth: usize) -> Result<Json, Failure> {
+fn write_elements<'v>(
+    items: impl Iterator<Item = (&'v Value, &'v Type)>,
+    depth: usize,
+) -> Result<Json, TraversalError> {
     let write_one = |(index, (item, ty)): (usize, (&Value, &Type))| {
         write(item, ty, depth).map_err(|failure| failure.at_index(index))
     };
-    let items: Result<Vec<Json>, Failure> = items.enumerate().map(write_one).collect();
+    let items: Result<Vec<Json>, TraversalError> = items.enumerate().map(write_one).collect();
     items.map(Json::Array)
 }
 
-fn write_object(attributes: &BTreeMap<Arc<str>, Value>, object: &ObjectType, depth: usize) -> Result<Json, Failure> {
+fn write_object(
+    attributes: &BTreeMap<Arc<str>, Value>,
+    object: &ObjectType,
+    depth: usize,
+) -> Result<Json, TraversalError> {
     if !attributes.keys().eq(object.attributes.keys()) {
-        return Err(missing_or_unsupported(attributes, object));
+        return Err(attribute_mismatch(attributes, object));
     }
     let mut json = serde_json::Map::with_capacity(attributes.len());
     for ((name, value), ty) in attributes.iter().zip(object.attributes.values()) {
-        let value = write(value, ty, depth).map_err(|failure| failure.within(PathStep::Attribute(Arc::clone(name))))?;
+        let value =
+            write(value, ty, depth).map_err(|failure| failure.with_parent(PathStep::Attribute(Arc::clone(name))))?;
         json.insert(name.to_string(), value);
     }
     Ok(Json::Object(json))
 }
 
-fn write_dynamic(value: &Value, depth: usize) -> Result<Json, Failure> {
+fn write_dynamic(value: &Value, depth: usize) -> Result<Json, TraversalError> {
     let ty = value.ty();
     if ty == Type::Dynamic {
         return Ok(Json::Null);

@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 
 use super::Number;
 
-static KEEPS_DIGITS: LazyLock<bool> =
+static HAS_ARBITRARY_PRECISION: LazyLock<bool> =
     LazyLock::new(|| "0.10".parse::<serde_json::Number>().is_ok_and(|number| number.to_string() == "0.10"));
 
 /// Parses JSON without rounding. A number that `serde_json` cannot hold becomes a string of its digits.
@@ -19,7 +19,11 @@ static KEEPS_DIGITS: LazyLock<bool> =
 /// # Errors
 /// Fails if the text is not valid JSON.
 pub fn parse(text: &[u8]) -> Result<Json, serde_json::Error> {
-    if *KEEPS_DIGITS { serde_json::from_slice(text) } else { serde_json::from_slice(&quote_numbers(text, is_rounded)) }
+    if *HAS_ARBITRARY_PRECISION {
+        serde_json::from_slice(text)
+    } else {
+        serde_json::from_slice(&quote_numbers(text, is_rounded))
+    }
 }
 
 /// Converts a number without rounding. If `serde_json` cannot hold it, the result is a string of its digits.
@@ -29,7 +33,8 @@ pub fn number(number: &Number) -> Json {
         return integer.into();
     }
     let digits = number.to_string();
-    let is_exact = |held: &serde_json::Number| *KEEPS_DIGITS || held.to_string().parse().as_ref() == Ok(number);
+    let is_exact =
+        |held: &serde_json::Number| *HAS_ARBITRARY_PRECISION || held.to_string().parse().as_ref() == Ok(number);
     // `serde_json` may parse a double's shortest digits as the neighbouring double.
     let double = || serde_json::Number::from_f64(number.to_f64()).filter(is_exact);
     digits.parse().ok().filter(is_exact).or_else(double).map_or(Json::String(digits), Json::Number)

@@ -6,7 +6,7 @@
 mod canonical;
 mod conform;
 pub mod convert;
-mod failure;
+mod error;
 pub mod json;
 mod json_numbers;
 mod marks;

@@ -97,9 +97,9 @@ impl Number {
     #[must_use]
     pub fn to_f64_exact(&self) -> Option<f64> {
         // A double's last binary digit is at most 2^-1074, and each binary place needs one decimal place.
-        const MOST_DECIMAL_PLACES: i64 = 1074;
+        const MAX_DECIMAL_PLACES: i64 = 1074;
         let decimal = self.to_decimal();
-        if decimal.fractional_digit_count() > MOST_DECIMAL_PLACES {
+        if decimal.fractional_digit_count() > MAX_DECIMAL_PLACES {
             return None;
         }
         let double = self.to_f64();

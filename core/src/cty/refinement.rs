@@ -6,7 +6,7 @@ use super::{Number, Type, Value};
 
 /// A list of a known length becomes a list of unknown elements only up to this length: ten bytes must not turn into
 /// gigabytes. go-cty has no such bound.
-const LONGEST_PLACEHOLDER: u64 = 1024;
+const MAX_PLACEHOLDER_LEN: u64 = 1024;
 
 /// Constraints on an unknown value. The default has none. A refinement in a plan must hold after apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -46,7 +46,7 @@ impl Refinement {
     }
 
     /// Drops constraints that do not apply to `ty`, and a minimum length of zero.
-    pub(super) fn applicable_to(self, ty: &Type) -> Self {
+    pub(super) fn restrict_to(self, ty: &Type) -> Self {
         let not_null = self.not_null;
         match ty {
             Type::Dynamic => Self::default(),
@@ -67,7 +67,7 @@ impl Refinement {
     }
 
     /// Returns the only value that satisfies the constraints, if go-cty would infer one.
-    pub(super) fn only_value(&self, ty: &Type) -> Option<Value> {
+    pub(super) fn single_value(&self, ty: &Type) -> Option<Value> {
         if !self.not_null {
             return None;
         }
@@ -79,7 +79,7 @@ impl Refinement {
         match ty {
             Type::Map(element) if length == 0 => Some(Value::map::<&str>((**element).clone(), [])),
             Type::Set(element) if length <= 1 => Some(Value::set((**element).clone(), unknowns(element))),
-            Type::List(element) if length <= LONGEST_PLACEHOLDER => {
+            Type::List(element) if length <= MAX_PLACEHOLDER_LEN => {
                 Some(Value::list((**element).clone(), unknowns(element)))
             }
             _ => None,

@@ -11,7 +11,7 @@ use std::fmt::Write;
 use super::{Number, Value, ValueKind};
 
 /// Sorts and deduplicates. Elements with unknown values are never merged, because they may turn out to differ.
-pub(super) fn canonical(mut items: Vec<Value>) -> Vec<Value> {
+pub(super) fn canonicalize(mut items: Vec<Value>) -> Vec<Value> {
     if items.len() < 2 {
         return items;
     }

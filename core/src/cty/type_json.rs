@@ -19,7 +19,7 @@ pub struct TypeJsonError {
     pub message: String,
 }
 
-fn failure(message: impl Into<String>) -> TypeJsonError {
+fn parse_error(message: impl Into<String>) -> TypeJsonError {
     TypeJsonError { message: message.into() }
 }
 
@@ -28,17 +28,17 @@ fn failure(message: impl Into<String>) -> TypeJsonError {
 /// # Errors
 /// The text is not a type, or exceeds [`crate::limits`].
 pub fn decode(bytes: &[u8]) -> Result<Type, TypeJsonError> {
-    decode_within(bytes, MAX_DEPTH)
+    decode_with_depth(bytes, MAX_DEPTH)
 }
 
 /// Reads a type that nests at most `depth` levels.
-pub(super) fn decode_within(bytes: &[u8], depth: usize) -> Result<Type, TypeJsonError> {
-    let text = std::str::from_utf8(bytes).map_err(|_| failure("invalid UTF-8"))?;
+pub(super) fn decode_with_depth(bytes: &[u8], depth: usize) -> Result<Type, TypeJsonError> {
+    let text = std::str::from_utf8(bytes).map_err(|_| parse_error("invalid UTF-8"))?;
     let mut reader = Reader { text, position: 0 };
     let ty = reader.read_type(depth)?;
     match reader.peek() {
         None => Ok(ty),
-        Some(_) => Err(failure("unexpected trailing data after the type")),
+        Some(_) => Err(parse_error("unexpected trailing data after the type")),
     }
 }
 
@@ -96,20 +96,20 @@ impl Reader<'_> {
         if self.take(byte) {
             Ok(())
         } else {
-            Err(failure(format!("expected '{}' at byte {}", char::from(byte), self.position)))
+            Err(parse_error(format!("expected '{}' at byte {}", char::from(byte), self.position)))
         }
     }
 
     fn read_string(&mut self) -> Result<String, TypeJsonError> {
         if self.peek() != Some(b'"') {
-            return Err(failure(format!("expected a quoted name at byte {}", self.position)));
+            return Err(parse_error(format!("expected a quoted name at byte {}", self.position)));
         }
         let start = self.position;
         let bytes = self.text.as_bytes();
         let mut end = start + 1;
         loop {
             match bytes.get(end) {
-                None => return Err(failure("unterminated string")),
+                None => return Err(parse_error("unterminated string")),
                 Some(b'"') => break,
                 // An escaped quote does not end the string.
                 Some(b'\\') => end += 2,
@@ -117,8 +117,8 @@ impl Reader<'_> {
             }
         }
         self.position = end + 1;
-        let literal = self.text.get(start..self.position).ok_or_else(|| failure("invalid escape sequence"))?;
-        serde_json::from_str(literal).map_err(|_| failure(format!("invalid name at byte {start}")))
+        let literal = self.text.get(start..self.position).ok_or_else(|| parse_error("invalid escape sequence"))?;
+        serde_json::from_str(literal).map_err(|_| parse_error(format!("invalid name at byte {start}")))
     }
 
     fn read_type(&mut self, depth: usize) -> Result<Type, TypeJsonError> {
@@ -128,11 +128,11 @@ impl Reader<'_> {
                 "number" => Ok(Type::Number),
                 "bool" => Ok(Type::Bool),
                 "dynamic" => Ok(Type::Dynamic),
-                other => Err(failure(format!("unknown primitive type {other:?}"))),
+                other => Err(parse_error(format!("unknown primitive type {other:?}"))),
             };
         }
         let Some(depth) = depth.checked_sub(1) else {
-            return Err(failure(format!("nested more than {MAX_DEPTH} levels deep")));
+            return Err(parse_error(format!("nested more than {MAX_DEPTH} levels deep")));
         };
         let kind = self.read_string()?;
         self.expect(b',')?;
@@ -142,7 +142,7 @@ impl Reader<'_> {
             "map" => Type::map(self.read_type(depth)?),
             "object" => self.read_object(depth)?,
             "tuple" => Type::tuple(self.read_elements(|reader| reader.read_type(depth))?),
-            other => return Err(failure(format!("unknown complex type {other:?}"))),
+            other => return Err(parse_error(format!("unknown complex type {other:?}"))),
         };
         self.expect(b']')?;
         Ok(ty)
@@ -168,7 +168,7 @@ impl Reader<'_> {
             BTreeSet::new()
         };
         match optional.iter().find(|name| !attributes.contains_key(*name)) {
-            Some(name) => Err(failure(format!("optional attribute {name:?} is not declared in the object type"))),
+            Some(name) => Err(parse_error(format!("optional attribute {name:?} is not declared in the object type"))),
             None => Ok(Type::Object(Arc::new(ObjectType { attributes, optional }))),
         }
     }

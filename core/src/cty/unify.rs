@@ -4,45 +4,45 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::convert::{Mode, convertible};
+use super::convert::{Mode, is_convertible};
 use super::{ObjectType, Type};
 
 /// Finds the most general common type, if any. `unsafe_conversions` allows conversions that can fail.
 #[must_use]
 pub fn unify(types: &[Type], unsafe_conversions: bool) -> Option<Type> {
-    unify_in(types.iter(), if unsafe_conversions { Mode::Unsafe } else { Mode::Safe })
+    unify_iter(types.iter(), if unsafe_conversions { Mode::Unsafe } else { Mode::Safe })
 }
 
 /// Like [`unify`]. Deduplicates the types first, because the search takes quadratic time.
-pub(super) fn unify_in<'t>(types: impl Iterator<Item = &'t Type>, mode: Mode) -> Option<Type> {
+pub(super) fn unify_iter<'t>(types: impl Iterator<Item = &'t Type>, mode: Mode) -> Option<Type> {
     let mut seen = BTreeSet::new();
     let types: Vec<&Type> = types.filter(|ty| seen.insert(*ty)).collect();
     if types.is_empty() {
         return None;
     }
     match unify_kind(&types, mode) {
-        Attempt::Settled(result) => result,
-        Attempt::Open => most_general_of(&types, mode),
+        UnifyResult::Done(result) => result,
+        UnifyResult::Continue => most_general_type(&types, mode),
     }
 }
 
 /// The result of unifying types of one kind.
-enum Attempt {
+enum UnifyResult {
     /// The final result.
-    Settled(Option<Type>),
+    Done(Option<Type>),
     /// Continue searching among the given types.
-    Open,
+    Continue,
 }
 
-impl Attempt {
+impl UnifyResult {
     /// Stops the search if a type was found.
-    fn if_found(found: Option<Type>) -> Self {
-        found.map_or(Self::Open, |ty| Self::Settled(Some(ty)))
+    fn from_option(found: Option<Type>) -> Self {
+        found.map_or(Self::Continue, |ty| Self::Done(Some(ty)))
     }
 }
 
 /// Types of the same or compatible kinds may unify to a new type.
-fn unify_kind(types: &[&Type], mode: Mode) -> Attempt {
+fn unify_kind(types: &[&Type], mode: Mode) -> UnifyResult {
     let count = |is: fn(&Type) -> bool| types.iter().filter(|ty| is(ty)).count();
     let maps = count(|ty| matches!(ty, Type::Map(_)));
     let lists = count(|ty| matches!(ty, Type::List(_)));
@@ -53,41 +53,41 @@ fn unify_kind(types: &[&Type], mode: Mode) -> Attempt {
     let only = |kinds: usize| kinds + dynamics == types.len();
     // The result depends on the concrete types of the dynamic values.
     let or_dynamic =
-        |unify: &dyn Fn() -> Option<Type>| Attempt::Settled(if dynamics > 0 { Some(Type::Dynamic) } else { unify() });
+        |unify: &dyn Fn() -> Option<Type>| UnifyResult::Done(if dynamics > 0 { Some(Type::Dynamic) } else { unify() });
     if maps > 0 && only(maps) {
-        or_dynamic(&|| collections(Type::map, types, mode))
+        or_dynamic(&|| unify_collections(Type::map, types, mode))
     } else if maps > 0 && only(maps + objects) {
-        Attempt::if_found(with_structures_as(types, |ty| matches!(ty, Type::Object(_)), objects_to_map, mode))
+        UnifyResult::from_option(unify_via_collection(types, |ty| matches!(ty, Type::Object(_)), objects_to_map, mode))
     } else if lists > 0 && only(lists) {
-        or_dynamic(&|| collections(Type::list, types, mode))
+        or_dynamic(&|| unify_collections(Type::list, types, mode))
     } else if lists > 0 && only(lists + tuples) {
-        Attempt::if_found(with_structures_as(types, |ty| matches!(ty, Type::Tuple(_)), tuples_to_list, mode))
+        UnifyResult::from_option(unify_via_collection(types, |ty| matches!(ty, Type::Tuple(_)), tuples_to_list, mode))
     } else if sets > 0 && only(sets) {
-        or_dynamic(&|| collections(Type::set, types, mode))
+        or_dynamic(&|| unify_collections(Type::set, types, mode))
     } else if objects > 0 && only(objects) {
         or_dynamic(&|| unify_objects(types, mode))
     } else if tuples > 0 && only(tuples) {
         or_dynamic(&|| unify_tuples(types, mode))
     } else if objects > 0 && tuples > 0 {
-        Attempt::Settled(None)
+        UnifyResult::Done(None)
     } else {
-        Attempt::Open
+        UnifyResult::Continue
     }
 }
 
 /// The type if all the others convert to it.
-fn if_all_convert(types: &[&Type], ty: Type, mode: Mode) -> Option<Type> {
-    types.iter().all(|given| convertible(given, &ty, mode)).then_some(ty)
+fn try_common_type(types: &[&Type], ty: Type, mode: Mode) -> Option<Type> {
+    types.iter().all(|given| is_convertible(given, &ty, mode)).then_some(ty)
 }
 
-fn collections(collection: fn(Type) -> Type, types: &[&Type], mode: Mode) -> Option<Type> {
-    let element = unify_in(types.iter().filter_map(|ty| ty.element()), mode)?;
-    if_all_convert(types, collection(element), mode)
+fn unify_collections(collection: fn(Type) -> Type, types: &[&Type], mode: Mode) -> Option<Type> {
+    let element = unify_iter(types.iter().filter_map(|ty| ty.element()), mode)?;
+    try_common_type(types, collection(element), mode)
 }
 
 /// Unifies the structures among the types to a collection first, then that collection with the rest. `None` if a step
 /// fails or leads elsewhere.
-fn with_structures_as(
+fn unify_via_collection(
     types: &[&Type],
     is_structure: fn(&Type) -> bool,
     to_collection: fn(&[&Type], Mode) -> Option<Type>,
@@ -96,7 +96,7 @@ fn with_structures_as(
     let structures: Vec<&Type> = types.iter().copied().filter(|ty| is_structure(ty)).collect();
     let collection = to_collection(&structures, mode)?;
     let replaced = types.iter().map(|ty| if is_structure(ty) { &collection } else { *ty });
-    let unified = unify_in(replaced, mode)?;
+    let unified = unify_iter(replaced, mode)?;
     (std::mem::discriminant(&unified) == std::mem::discriminant(&collection)).then_some(unified)
 }
 
@@ -111,14 +111,14 @@ fn unify_objects(types: &[&Type], mode: Mode) -> Option<Type> {
     for name in first.attributes.keys() {
         let across = objects.iter().filter_map(|object| object.attributes.get(name));
         // Attributes that do not unify by name do not unify all together either.
-        attributes.push((Arc::clone(name), unify_in(across, mode)?));
+        attributes.push((Arc::clone(name), unify_iter(across, mode)?));
     }
-    if_all_convert(types, Type::object(attributes), mode).or_else(|| objects_to_map(types, mode))
+    try_common_type(types, Type::object(attributes), mode).or_else(|| objects_to_map(types, mode))
 }
 
 fn objects_to_map(types: &[&Type], mode: Mode) -> Option<Type> {
     let attributes = types.iter().filter_map(|ty| ty.as_object()).flat_map(|object| object.attributes.values());
-    if_all_convert(types, Type::map(unify_in(attributes, mode)?), mode)
+    try_common_type(types, Type::map(unify_iter(attributes, mode)?), mode)
 }
 
 /// Tuples of the same length unify element by element, others to a list.
@@ -130,14 +130,14 @@ fn unify_tuples(types: &[&Type], mode: Mode) -> Option<Type> {
     }
     let mut elements = Vec::with_capacity(first.len());
     for index in 0..first.len() {
-        elements.push(unify_in(tuples.iter().filter_map(|tuple| tuple.get(index)), mode)?);
+        elements.push(unify_iter(tuples.iter().filter_map(|tuple| tuple.get(index)), mode)?);
     }
-    if_all_convert(types, Type::tuple(elements), mode).or_else(|| tuples_to_list(types, mode))
+    try_common_type(types, Type::tuple(elements), mode).or_else(|| tuples_to_list(types, mode))
 }
 
 fn tuples_to_list(types: &[&Type], mode: Mode) -> Option<Type> {
     let elements = types.iter().filter_map(|ty| tuple_elements(ty)).flatten();
-    if_all_convert(types, Type::list(unify_in(elements, mode)?), mode)
+    try_common_type(types, Type::list(unify_iter(elements, mode)?), mode)
 }
 
 fn tuple_elements(ty: &Type) -> Option<&[Type]> {
@@ -148,18 +148,18 @@ fn tuple_elements(ty: &Type) -> Option<&[Type]> {
 }
 
 /// The first of the given types, more general ones before others, that all convert to.
-fn most_general_of(types: &[&Type], mode: Mode) -> Option<Type> {
-    let candidates = by_generality(types);
-    candidates.into_iter().find_map(|candidate| if_all_convert(types, candidate.clone(), mode))
+fn most_general_type(types: &[&Type], mode: Mode) -> Option<Type> {
+    let candidates = sort_by_generality(types);
+    candidates.into_iter().find_map(|candidate| try_common_type(types, candidate.clone(), mode))
 }
 
 /// The types in topological order of "more general than", otherwise in the given order.
-fn by_generality<'t>(types: &[&'t Type]) -> Vec<&'t Type> {
+fn sort_by_generality<'t>(types: &[&'t Type]) -> Vec<&'t Type> {
     let mut less_general: Vec<Vec<usize>> = vec![Vec::new(); types.len()];
     let mut waits_for = vec![0_usize; types.len()];
     for left in 0..types.len() {
         for right in left + 1..types.len() {
-            match generality(types[left], types[right]) {
+            match compare_generality(types[left], types[right]) {
                 Ordering::Less => {
                     less_general[left].push(right);
                     waits_for[right] += 1;
@@ -187,7 +187,7 @@ fn by_generality<'t>(types: &[&'t Type]) -> Vec<&'t Type> {
 }
 
 /// Returns `Less` if the left type is more general, and `Equal` if neither is preferred.
-fn generality(left: &Type, right: &Type) -> Ordering {
+fn compare_generality(left: &Type, right: &Type) -> Ordering {
     use Type::{Dynamic, List, Map, Object, Set, String, Tuple};
     match (left, right) {
         (Dynamic, Dynamic) => Ordering::Equal,
@@ -197,22 +197,24 @@ fn generality(left: &Type, right: &Type) -> Ordering {
         (String, String) => Ordering::Equal,
         (String, right) if right.is_primitive() => Ordering::Less,
         (left, String) if left.is_primitive() => Ordering::Greater,
-        (List(left), List(right)) | (Set(left), Set(right)) | (Map(left), Map(right)) => generality(left, right),
+        (List(left), List(right)) | (Set(left), Set(right)) | (Map(left), Map(right)) => {
+            compare_generality(left, right)
+        }
         (List(_), Tuple(_)) | (Map(_), Object(_)) | (Tuple(_) | List(_), Set(_)) => Ordering::Less,
         (Tuple(_), List(_)) | (Object(_), Map(_)) | (Set(_), Tuple(_) | List(_)) => Ordering::Greater,
         (Object(left), Object(right)) if left.attributes.keys().eq(right.attributes.keys()) => {
-            generality_of_parts(left.attributes.values().zip(right.attributes.values()))
+            combine_generality(left.attributes.values().zip(right.attributes.values()))
         }
-        (Tuple(left), Tuple(right)) if left.len() == right.len() => generality_of_parts(left.iter().zip(right.iter())),
+        (Tuple(left), Tuple(right)) if left.len() == right.len() => combine_generality(left.iter().zip(right.iter())),
         _ => Ordering::Equal,
     }
 }
 
 /// A structure is more general if some parts are and none is less so.
-fn generality_of_parts<'t>(parts: impl Iterator<Item = (&'t Type, &'t Type)>) -> Ordering {
+fn combine_generality<'t>(parts: impl Iterator<Item = (&'t Type, &'t Type)>) -> Ordering {
     let mut all = Ordering::Equal;
     for (left, right) in parts {
-        match (all, generality(left, right)) {
+        match (all, compare_generality(left, right)) {
             (Ordering::Equal, part) => all = part,
             (all, part) if part == Ordering::Equal || part == all => {}
             _ => return Ordering::Equal,

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 /// Replaces each invalid byte with U+FFFD, as Terraform does when it writes state.
 ///
 /// [`String::from_utf8_lossy`] differs: it replaces a truncated sequence of several bytes with one character.
-pub(crate) fn repaired(bytes: &[u8]) -> Cow<'_, str> {
+pub(crate) fn decode_lossy(bytes: &[u8]) -> Cow<'_, str> {
     if let Ok(valid) = std::str::from_utf8(bytes) {
         return Cow::Borrowed(valid);
     }

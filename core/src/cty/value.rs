@@ -62,8 +62,8 @@ impl Value {
     /// one value is possible, that value is returned, and a list of known length becomes a list of unknown elements.
     #[must_use]
     pub fn unknown_refined(ty: Type, refinement: Refinement) -> Self {
-        let refinement = refinement.applicable_to(&ty);
-        match refinement.only_value(&ty) {
+        let refinement = refinement.restrict_to(&ty);
+        match refinement.single_value(&ty) {
             Some(value) => value,
             None => {
                 let refinement = (!refinement.is_empty()).then(|| Arc::new(refinement));
@@ -109,7 +109,7 @@ impl Value {
                 item.without_marks_deep()
             })
             .collect();
-        Self { kind: ValueKind::Set(element, Arc::new(set::canonical(items))), marks }
+        Self { kind: ValueKind::Set(element, Arc::new(set::canonicalize(items))), marks }
     }
 
     /// A map; keys are normalised like any text.

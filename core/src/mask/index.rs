@@ -11,7 +11,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use rustc_hash::FxHashSet;
 
-use super::rules::{self, SHORTEST, SHORTEST_PREFIX};
+use super::rules::{self, MIN_PREFIX_LEN, SHORTEST};
 
 /// A long pattern is also indexed from every multiple of this offset. That finds excerpts, and lets a search skip most
 /// of a long match without missing a pattern that overlaps its end.
@@ -19,7 +19,7 @@ const STRIDE: usize = 256;
 
 /// The length of the excerpt at each such offset. A search resumes two strides before the end of a match, so the excerpts
 /// chain. Whole suffixes would take quadratic time to sort, because the spellings of a secret share most of their bytes.
-const EXCERPT: usize = 4 * STRIDE;
+const EXCERPT_LEN: usize = 4 * STRIDE;
 
 /// How a pattern matches. If two patterns have the same bytes, the later variant wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,8 +36,8 @@ pub(crate) enum Mode {
 
 impl Mode {
     /// The mode for every spelling of `secret`.
-    pub(crate) fn of(secret: &str) -> Self {
-        if secret.len() < rules::SHORTEST_IN_WORD { Self::Word } else { Self::Prefix }
+    pub(crate) fn for_secret(secret: &str) -> Self {
+        if secret.len() < rules::MIN_SUBSTRING_LEN { Self::Word } else { Self::Prefix }
     }
 }
 
@@ -54,8 +54,8 @@ impl<T: Clone> Index<T> {
     pub(crate) fn insert(&mut self, pattern: &str, mode: Mode, value: T) {
         let bytes = Bytes::copy_from_slice(pattern.as_bytes());
         if mode == Mode::Prefix {
-            for offset in (STRIDE..pattern.len().saturating_sub(SHORTEST_PREFIX)).step_by(STRIDE) {
-                let excerpt = floor_boundary(pattern, offset)..floor_boundary(pattern, offset + EXCERPT);
+            for offset in (STRIDE..pattern.len().saturating_sub(MIN_PREFIX_LEN)).step_by(STRIDE) {
+                let excerpt = floor_boundary(pattern, offset)..floor_boundary(pattern, offset + EXCERPT_LEN);
                 self.insert_one(bytes.slice(excerpt), Mode::Excerpt, value.clone());
             }
         }
@@ -75,38 +75,38 @@ impl<T: Clone> Index<T> {
     }
 
     /// The length and value of the longest match at the start of `rest`.
-    fn longest(&self, before: &str, rest: &str) -> Option<(usize, &T)> {
+    fn longest_match(&self, before: &str, rest: &str) -> Option<(usize, &T)> {
         let bytes = rest.as_bytes();
         let has_head = bytes.first_chunk().is_some_and(|head| self.heads.contains(head));
         if !has_head && !self.short_heads.contains(bytes.first()?) {
             return None;
         }
         // Of equally long matches, `max_by_key` returns the last, which is the complete one.
-        self.truncated(rest).chain(self.complete(before, rest)).max_by_key(|(length, _)| *length)
+        self.truncated_matches(rest).chain(self.complete_match(before, rest)).max_by_key(|(length, _)| *length)
     }
 
-    fn complete(&self, before: &str, rest: &str) -> Option<(usize, &T)> {
+    fn complete_match(&self, before: &str, rest: &str) -> Option<(usize, &T)> {
         let mut candidate = rest.as_bytes();
         loop {
-            let (pattern, (mode, value)) = self.at_or_before(candidate)?;
-            let length = common_length(pattern, candidate);
-            if length == pattern.len() && (*mode != Mode::Word || rules::stands_alone(before, &rest[length..])) {
+            let (pattern, (mode, value)) = self.floor_entry(candidate)?;
+            let length = common_prefix_len(pattern, candidate);
+            if length == pattern.len() && (*mode != Mode::Word || rules::is_whole_word(before, &rest[length..])) {
                 return Some((length, value));
             }
             candidate = &candidate[..length.min(pattern.len() - 1)];
         }
     }
 
-    fn truncated(&self, rest: &str) -> impl Iterator<Item = (usize, &T)> {
+    fn truncated_matches(&self, rest: &str) -> impl Iterator<Item = (usize, &T)> {
         let after = self.patterns.range::<[u8], _>((Excluded(rest.as_bytes()), Unbounded)).next();
-        self.at_or_before(rest.as_bytes()).into_iter().chain(after).filter_map(move |(pattern, (mode, value))| {
-            let (prefix, following) = rest.split_at(floor_boundary(rest, common_length(pattern, rest.as_bytes())));
+        self.floor_entry(rest.as_bytes()).into_iter().chain(after).filter_map(move |(pattern, (mode, value))| {
+            let (prefix, following) = rest.split_at(floor_boundary(rest, common_prefix_len(pattern, rest.as_bytes())));
             let matches = matches!(mode, Mode::Prefix | Mode::Excerpt) && rules::is_truncation(prefix, following);
             matches.then_some((prefix.len(), value))
         })
     }
 
-    fn at_or_before(&self, bytes: &[u8]) -> Option<(&Bytes, &(Mode, T))> {
+    fn floor_entry(&self, bytes: &[u8]) -> Option<(&Bytes, &(Mode, T))> {
         self.patterns.range::<[u8], _>((Unbounded, Included(bytes))).next_back()
     }
 }
@@ -131,7 +131,8 @@ pub(crate) fn find<'i, T: Clone + PartialEq>(
         }
         let (before, rest) = text.split_at(start);
         let marker = marker_length(rest).unwrap_or_default();
-        let longest = indexes.iter().filter_map(|index| index.longest(before, rest)).max_by_key(|(length, _)| *length);
+        let longest =
+            indexes.iter().filter_map(|index| index.longest_match(before, rest)).max_by_key(|(length, _)| *length);
         let Some((length, value)) = longest.filter(|(length, _)| *length > marker) else {
             resume = start + marker;
             continue;
@@ -159,7 +160,7 @@ pub(crate) fn splice<'r>(text: &str, replacements: impl IntoIterator<Item = (Ran
     spliced + &text[copied..]
 }
 
-fn common_length(left: &[u8], right: &[u8]) -> usize {
+fn common_prefix_len(left: &[u8], right: &[u8]) -> usize {
     left.iter().zip(right).take_while(|(left, right)| left == right).count()
 }
 
@@ -171,7 +172,7 @@ fn floor_boundary(text: &str, offset: usize) -> usize {
 mod tests {
     use super::*;
 
-    fn index_of(pattern: &str) -> Index<()> {
+    fn build_index(pattern: &str) -> Index<()> {
         let mut index = Index::default();
         index.insert(pattern, Mode::Prefix, ());
         index
@@ -185,7 +186,7 @@ mod tests {
     #[test]
     fn keys_grow_linearly() {
         for pattern in long_patterns() {
-            let bytes: usize = index_of(&pattern).patterns.keys().map(Bytes::len).sum();
+            let bytes: usize = build_index(&pattern).patterns.keys().map(Bytes::len).sum();
             assert!(bytes < 6 * pattern.len(), "{bytes} bytes of keys");
         }
     }
@@ -194,7 +195,7 @@ mod tests {
     fn long_excerpts_match_to_their_end() {
         for pattern in long_patterns() {
             let excerpt = &pattern[floor_boundary(&pattern, 1000)..floor_boundary(&pattern, 50_001)];
-            let index = index_of(&pattern);
+            let index = build_index(&pattern);
             let found = find(&[&index], excerpt, |_| None);
             assert!(matches!(&found[..], [(range, ())] if range.start < STRIDE && range.end == excerpt.len()));
         }

@@ -16,16 +16,16 @@ pub fn carry_marks(from: &Value, value: Value) -> Value {
         return value;
     }
     let children = if let Some((sources, entries)) = from.as_entries().zip(value.as_entries()) {
-        entries.iter().map(|(key, entry)| carry_from(sources.get(key), entry)).collect()
+        entries.iter().map(|(key, entry)| copy_marks(sources.get(key), entry)).collect()
     } else if let Some((sources, items)) = from.as_elements().zip(value.as_elements()) {
-        carry_to_elements(sources, items)
+        copy_element_marks(sources, items)
     } else {
         return value.with_marks(all_marks);
     };
     with_elements(&value, children).with_marks(from.marks())
 }
 
-fn carry_from(source: Option<&Value>, value: &Value) -> Value {
+fn copy_marks(source: Option<&Value>, value: &Value) -> Value {
     source.map_or_else(|| value.clone(), |source| carry_marks(source, value.clone()))
 }
 
@@ -33,13 +33,13 @@ fn carry_from(source: Option<&Value>, value: &Value) -> Value {
 type MarkedScalars<'v> = FxHashMap<(&'v str, Value), Marks>;
 
 /// An element that differs from its source may have moved, so it is also marked wherever it repeats a marked scalar.
-fn carry_to_elements(sources: &[Value], items: &[Value]) -> Vec<Value> {
+fn copy_element_marks(sources: &[Value], items: &[Value]) -> Vec<Value> {
     let mut scalars = MarkedScalars::default();
     sources.iter().for_each(|source| collect_scalars("", source, Marks::NONE, &mut scalars));
     let carry = |(position, item)| {
         let source = sources.get(position);
-        let carried = carry_from(source, item);
-        if source.is_some_and(|source| is_in_place(source, item)) {
+        let carried = copy_marks(source, item);
+        if source.is_some_and(|source| matches_source(source, item)) {
             carried
         } else {
             mark_scalars("", &carried, &scalars)
@@ -49,12 +49,12 @@ fn carry_to_elements(sources: &[Value], items: &[Value]) -> Vec<Value> {
 }
 
 /// Whether `item` equals `source`, apart from values that the provider filled in.
-fn is_in_place(source: &Value, item: &Value) -> bool {
+fn matches_source(source: &Value, item: &Value) -> bool {
     match source.as_entries().zip(item.as_entries()) {
         Some((sources, entries)) => sources
             .iter()
             .filter(|(_, source)| source.is_known() && !source.is_null())
-            .all(|(key, source)| entries.get(key).is_some_and(|entry| is_in_place(source, entry))),
+            .all(|(key, source)| entries.get(key).is_some_and(|entry| matches_source(source, entry))),
         None => source.clone().without_marks_deep() == item.clone().without_marks_deep(),
     }
 }

@@ -1,7 +1,7 @@
 //! Recognizes field names that suggest a secret, for values without a schema.
 
 /// Word sequences that suggest a secret.
-const WORDS: [&[&str]; 11] = [
+const SECRET_WORDS: [&[&str]; 11] = [
     &["password"],
     &["passwd"],
     &["secret"],
@@ -19,11 +19,11 @@ const WORDS: [&[&str]; 11] = [
 /// `clientSecret` and `API-KEYS`, but not `passwordless` or `tokenizer`.
 #[must_use]
 pub fn names_a_secret(name: &str) -> bool {
-    let segments = segments(name);
-    WORDS.iter().any(|words| segments.windows(words.len()).any(|found| is_spelled(found, words)))
+    let segments = split_words(name);
+    SECRET_WORDS.iter().any(|words| segments.windows(words.len()).any(|found| matches_words(found, words)))
 }
 
-fn is_spelled(found: &[String], words: &[&str]) -> bool {
+fn matches_words(found: &[String], words: &[&str]) -> bool {
     let Some(((last, before), (last_word, words_before))) = found.split_last().zip(words.split_last()) else {
         return false;
     };
@@ -31,12 +31,12 @@ fn is_spelled(found: &[String], words: &[&str]) -> bool {
 }
 
 /// Splits a name into lowercase words at punctuation and case boundaries.
-fn segments(name: &str) -> Vec<String> {
+fn split_words(name: &str) -> Vec<String> {
     let mut segments = vec![String::new()];
     let characters: Vec<char> = name.chars().collect();
     for (at, character) in characters.iter().enumerate() {
         let previous = at.checked_sub(1).and_then(|before| characters.get(before));
-        if !character.is_alphanumeric() || begins_word(previous, *character, characters.get(at + 1)) {
+        if !character.is_alphanumeric() || is_word_start(previous, *character, characters.get(at + 1)) {
             segments.push(String::new());
         }
         if let Some(segment) = segments.last_mut().filter(|_| character.is_alphanumeric()) {
@@ -48,7 +48,7 @@ fn segments(name: &str) -> Vec<String> {
 }
 
 /// Detects the boundary before `Key` in both `apiKey` and `APIKey`.
-fn begins_word(previous: Option<&char>, character: char, next: Option<&char>) -> bool {
+fn is_word_start(previous: Option<&char>, character: char, next: Option<&char>) -> bool {
     character.is_uppercase()
         && previous.is_some_and(|previous| {
             previous.is_lowercase()
@@ -94,7 +94,7 @@ mod tests {
 
     #[test]
     fn splits_words_at_case_boundaries() {
-        assert_eq!(segments("myHTTPServer2Key_x"), ["my", "http", "server2", "key", "x"]);
-        assert_eq!(segments("ÜberKey"), ["über", "key"]);
+        assert_eq!(split_words("myHTTPServer2Key_x"), ["my", "http", "server2", "key", "x"]);
+        assert_eq!(split_words("ÜberKey"), ["über", "key"]);
     }
 }

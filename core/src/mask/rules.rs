@@ -7,16 +7,16 @@ use serde_json::{Map, Value as Json};
 pub const SHORTEST: usize = 6;
 
 /// Shorter secrets match only as whole words, so that the secret "a" does not make a message unreadable.
-pub(crate) const SHORTEST_IN_WORD: usize = 4;
+pub(crate) const MIN_SUBSTRING_LEN: usize = 4;
 
 /// The minimum length at which a truncated secret is recognised.
-pub(super) const SHORTEST_PREFIX: usize = 16;
+pub(super) const MIN_PREFIX_LEN: usize = 16;
 
 /// A prefix of this length is redacted whatever follows it.
-const CERTAIN_PREFIX: usize = 64;
+const UNAMBIGUOUS_PREFIX_LEN: usize = 64;
 
 /// A run of letters of this length is no longer assumed to be an ordinary word.
-const IMPLAUSIBLE_WORD: usize = 16;
+const NON_WORD_LEN: usize = 16;
 
 /// Whether a secret has at least [`SHORTEST`] bytes, ignoring surrounding whitespace.
 #[must_use]
@@ -25,7 +25,7 @@ pub fn is_long(secret: &str) -> bool {
 }
 
 /// The trimmed secret and its lines, except those that are only syntax, such as braces and PEM boundaries.
-pub(crate) fn pieces(secret: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn secret_fragments(secret: &str) -> impl Iterator<Item = &str> {
     let whole = secret.trim();
     let is_pem_boundary = |line: &str| {
         let label = line.strip_prefix("-----").and_then(|rest| rest.strip_suffix("-----"));
@@ -33,17 +33,17 @@ pub(crate) fn pieces(secret: &str) -> impl Iterator<Item = &str> {
     };
     let lines = whole.lines().map(str::trim);
     let lines =
-        lines.filter(move |line| (SHORTEST_IN_WORD..whole.len()).contains(&line.len()) && !is_pem_boundary(line));
+        lines.filter(move |line| (MIN_SUBSTRING_LEN..whole.len()).contains(&line.len()) && !is_pem_boundary(line));
     std::iter::once(whole).filter(|whole| !whole.is_empty()).chain(lines)
 }
 
 /// Parses a secret that is a JSON object or array. The strings in it are secrets too.
-pub(crate) fn document(secret: &str) -> Option<Json> {
+pub(crate) fn parse_json_secret(secret: &str) -> Option<Json> {
     secret.starts_with(['{', '[']).then(|| serde_json::from_str(secret).ok())?
 }
 
 /// Whether the text between `before` and `after` is a whole word.
-pub(super) fn stands_alone(before: &str, after: &str) -> bool {
+pub(super) fn is_whole_word(before: &str, after: &str) -> bool {
     let in_word = |character: char| character.is_alphanumeric() || character == '_';
     let follows_escape = matches!(before.as_bytes(), [.., b'\\', b'n' | b'r' | b't']);
     (follows_escape || !before.ends_with(in_word)) && !after.starts_with(in_word)
@@ -54,19 +54,19 @@ pub(super) fn stands_alone(before: &str, after: &str) -> bool {
 pub(super) fn is_truncation(prefix: &str, following: &str) -> bool {
     let in_token = |character: char| character.is_alphanumeric() || "+-/=_".contains(character);
     let continues = prefix.trim_end_matches([':', '.', '@']).ends_with(in_token) && following.starts_with(in_token);
-    prefix.len() >= if continues { CERTAIN_PREFIX } else { SHORTEST_PREFIX }
+    prefix.len() >= if continues { UNAMBIGUOUS_PREFIX_LEN } else { MIN_PREFIX_LEN }
 }
 
 /// Whether a secret that was `found` in a JSON key only coincides with an attribute name, as the password "password"
 /// does. JSON does not distinguish attribute names from map keys, which can hold real secrets.
-pub(crate) fn coincides_with_name(key: &str, found: &str) -> bool {
+pub(crate) fn is_attribute_name_match(key: &str, found: &str) -> bool {
     let is_identifier = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_$:.[]".contains(&byte));
-    let is_word = |word: &str| word.len() < IMPLAUSIBLE_WORD && word.bytes().all(|byte| byte.is_ascii_alphabetic());
+    let is_word = |word: &str| word.len() < NON_WORD_LEN && word.bytes().all(|byte| byte.is_ascii_alphabetic());
     !is_long(found) || is_identifier && found.split('_').all(is_word)
 }
 
 /// Inserts a field, numbering its key if redaction has made it equal to an earlier one.
-pub(crate) fn insert_distinct(fields: &mut Map<String, Json>, mut key: String, value: Json) {
+pub(crate) fn insert_unique(fields: &mut Map<String, Json>, mut key: String, value: Json) {
     while fields.contains_key(&key) {
         key = format!("{key} {}", fields.len() + 1);
     }

@@ -88,8 +88,8 @@ fn masks_secrets_from_stored_state() {
 #[test]
 fn masks_secrets_in_logs() {
     #[derive(Default)]
-    struct Lines(std::sync::Mutex<Vec<String>>);
-    impl LogSink for Lines {
+    struct CapturedLog(std::sync::Mutex<Vec<String>>);
+    impl LogSink for CapturedLog {
         fn enabled(&self, level: LogLevel) -> bool {
             level > LogLevel::Debug
         }
@@ -98,7 +98,7 @@ fn masks_secrets_in_logs() {
             self.0.lock().unwrap().push(format!("{module}: {message} {fields:?}"));
         }
     }
-    let lines = Arc::new(Lines::default());
+    let lines = Arc::new(CapturedLog::default());
     let call = Secrets::of(&block(), &value()).out_of_log(Call::new().with_log(Arc::clone(&lines) as _));
     call.log(LogLevel::Debug, "test", "not even asked");
     call.log_sink().log(LogLevel::Info, "test", "got canary-1", &[("key", "canary-1"), ("name", "visible")]);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rustc_hash::FxHashMap;
 
-use super::{Features, Group, groups};
+use super::{Features, Group, group_by_features};
 
 /// For each element of one collection, the elements of another one that may match it. All are identified by index.
 #[derive(Clone, Default)]
@@ -22,7 +22,7 @@ impl Candidates {
         patterns: impl ExactSizeIterator<Item = Features>,
         subjects: impl ExactSizeIterator<Item = Features>,
     ) -> Self {
-        Self::from_groups(groups(patterns, subjects))
+        Self::from_groups(group_by_features(patterns, subjects))
     }
 
     pub(crate) fn from_groups(groups: impl IntoIterator<Item = Group>) -> Self {

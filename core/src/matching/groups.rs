@@ -26,7 +26,7 @@ struct Node {
 const MAX_UNINDEXED: usize = 2;
 
 /// Groups that contain every pair in which the subject has all features of the pattern.
-pub(crate) fn groups(
+pub(crate) fn group_by_features(
     patterns: impl ExactSizeIterator<Item = Features>,
     subjects: impl ExactSizeIterator<Item = Features>,
 ) -> Vec<Group> {
@@ -34,7 +34,7 @@ pub(crate) fn groups(
         return vec![Group { patterns: (0..patterns.len()).collect(), subjects: (0..subjects.len()).collect() }];
     }
     let subjects: Vec<_> = subjects.collect();
-    let mut nodes = trie(patterns, &subjects);
+    let mut nodes = build_trie(patterns, &subjects);
     let mut pending = Vec::new();
     for (subject, Features(features)) in subjects.iter().enumerate() {
         pending.push(0);
@@ -54,7 +54,7 @@ pub(crate) fn groups(
 }
 
 /// The nodes of the trie, starting with the root. Patterns with a feature that no subject has are left out.
-fn trie(patterns: impl Iterator<Item = Features>, subjects: &[Features]) -> Vec<Node> {
+fn build_trie(patterns: impl Iterator<Item = Features>, subjects: &[Features]) -> Vec<Node> {
     let mut counts = FxHashMap::<u64, usize>::default();
     for feature in subjects.iter().flat_map(|subject| &subject.0) {
         *counts.entry(*feature).or_default() += 1;

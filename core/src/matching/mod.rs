@@ -14,13 +14,13 @@
 mod candidates;
 mod features;
 mod groups;
-mod lookalikes;
 mod paths;
+mod similarity;
 #[cfg(test)]
 mod tests;
 
 pub use candidates::Candidates;
 pub use features::{Features, Position};
-pub(crate) use groups::{Group, groups};
-pub use lookalikes::Lookalikes;
+pub(crate) use groups::{Group, group_by_features};
 pub use paths::PathSet;
+pub use similarity::Lookalikes;

@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashSet;
 
-use super::compare::{apply_path, certainly_equal};
+use super::compare::{apply_path, is_definitely_equal};
 use super::rules::{Rule, Violation};
 use crate::cty::{Path, PathStep, Value};
 use crate::schema::{Attribute, AttributeType, Block, NestedBlock};
@@ -71,7 +71,7 @@ pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_rep
             )),
             (before, after) => {
                 let changes = match (&before, &after) {
-                    (Some(before), Some(after)) => !certainly_equal(before, after),
+                    (Some(before), Some(after)) => !is_definitely_equal(before, after),
                     // Treat a path that is missing on one side as null.
                     (Some(part), None) | (None, Some(part)) => !part.is_null(),
                     (None, None) => false,
@@ -86,7 +86,7 @@ pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_rep
     }
     let action = if !effective.is_empty() {
         Action::Replace
-    } else if certainly_equal(prior, planned) {
+    } else if is_definitely_equal(prior, planned) {
         Action::NoOp
     } else {
         Action::Update

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::cty::{Path, PathStep, Type, Value, ValueKind};
 
 /// Returns an attribute or block. The result is unknown for an unknown object, and null if it is missing.
-pub(super) fn member(object: &Value, name: &str, ty: impl FnOnce() -> Type) -> Value {
+pub(super) fn get_field(object: &Value, name: &str, ty: impl FnOnce() -> Type) -> Value {
     match object.kind() {
         ValueKind::Unknown(..) => Value::unknown(ty()),
         _ => object.attribute(name).cloned().unwrap_or_else(|| Value::null(ty())),
@@ -73,7 +73,7 @@ pub fn same_value(left: &Value, right: &Value) -> bool {
                     same_items(left_items, right_items)
                 } else {
                     // Removing refinements can merge and reorder set elements.
-                    unrefined(left).into_kind() == unrefined(right).into_kind()
+                    strip_refinements(left).into_kind() == strip_refinements(right).into_kind()
                 }
         }
         (ValueKind::Map(left_type, left), ValueKind::Map(right_type, right)) => {
@@ -100,7 +100,7 @@ fn same_entries(left: &Entries, right: &Entries) -> bool {
                 .all(|((left_key, left), (right_key, right))| left_key == right_key && same_value(left, right)))
 }
 
-fn unrefined(value: &Value) -> Value {
+fn strip_refinements(value: &Value) -> Value {
     map_leaves(value, &|leaf| match leaf.kind() {
         ValueKind::Unknown(ty, Some(_)) => Value::unknown(ty.clone()).with_marks(leaf.marks()),
         _ => leaf.clone(),
@@ -147,7 +147,7 @@ pub fn unknown_paths(value: &Value) -> Vec<Path> {
 }
 
 /// Whether Terraform's `==` would be true: both wholly known and the same, or both null of whatever types.
-pub(super) fn certainly_equal(left: &Value, right: &Value) -> bool {
+pub(super) fn is_definitely_equal(left: &Value, right: &Value) -> bool {
     (left.is_null() && right.is_null())
         || (left.is_wholly_known() && right.is_wholly_known() && same_value(left, right))
 }

@@ -12,33 +12,37 @@ pub fn computed_unknown(block: &Block, value: &Value) -> Value {
     if value.is_null() || !value.is_known() {
         return value.clone();
     }
-    let value = in_attributes(&block.attributes, value);
+    let value = plan_attributes(&block.attributes, value);
     block.blocks.iter().fold(value, |value, nested| {
         let Some(content) = value.attribute(&nested.name) else { return value };
-        let computed = in_objects(nested.nesting, content, |object| computed_unknown(&nested.block, object));
+        let computed = map_objects(nested.nesting, content, |object| computed_unknown(&nested.block, object));
         value.with_attribute(Arc::clone(&nested.name), computed)
     })
 }
 
-fn in_attributes(attributes: &[Attribute], object: &Value) -> Value {
+fn plan_attributes(attributes: &[Attribute], object: &Value) -> Value {
     attributes.iter().fold(object.clone(), |object, attribute| {
         let Some(value) = object.attribute(&attribute.name) else { return object };
         let computed = match &attribute.ty {
             _ if attribute.computed && value.is_null() => Value::unknown(attribute.implied_type()),
-            AttributeType::Nested(nested) => in_nested(nested, value),
+            AttributeType::Nested(nested) => plan_nested(nested, value),
             AttributeType::Plain(_) => return object,
         };
         object.with_attribute(Arc::clone(&attribute.name), computed)
     })
 }
 
-fn in_nested(nested: &NestedObject, value: &Value) -> Value {
-    in_objects(nested.nesting, value, |object| {
-        if object.is_null() || !object.is_known() { object.clone() } else { in_attributes(&nested.attributes, object) }
+fn plan_nested(nested: &NestedObject, value: &Value) -> Value {
+    map_objects(nested.nesting, value, |object| {
+        if object.is_null() || !object.is_known() {
+            object.clone()
+        } else {
+            plan_attributes(&nested.attributes, object)
+        }
     })
 }
 
-fn in_objects(nesting: Nesting, value: &Value, change: impl Fn(&Value) -> Value) -> Value {
+fn map_objects(nesting: Nesting, value: &Value, change: impl Fn(&Value) -> Value) -> Value {
     match nesting {
         Nesting::Single | Nesting::Group => change(value),
         Nesting::List | Nesting::Set | Nesting::Map => with_elements(value, value.children().map(change).collect()),

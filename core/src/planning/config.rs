@@ -29,7 +29,7 @@ pub struct ConfigProblem {
 /// Returns all problems, in schema order.
 pub fn conform_config(block: &Block, value: &Value) -> Result<Value, Vec<ConfigProblem>> {
     let mut reader = Reader { path: Path::root(), problems: Vec::new() };
-    let config = reader.block(block, value);
+    let config = reader.read_block(block, value);
     if reader.problems.is_empty() { Ok(config) } else { Err(reader.problems) }
 }
 
@@ -40,58 +40,60 @@ struct Reader {
 }
 
 impl Reader {
-    fn problem(&mut self, summary: &'static str, message: String) {
+    fn report(&mut self, summary: &'static str, message: String) {
         self.problems.push(ConfigProblem { path: self.path.clone(), summary, message });
     }
 
-    fn at<T>(&mut self, step: PathStep, read: impl FnOnce(&mut Self) -> T) -> T {
+    fn with_step<T>(&mut self, step: PathStep, read: impl FnOnce(&mut Self) -> T) -> T {
         self.path.push(step);
         let result = read(self);
         self.path.pop();
         result
     }
 
-    fn block(&mut self, block: &Block, value: &Value) -> Value {
+    fn read_block(&mut self, block: &Block, value: &Value) -> Value {
         if value.is_null() || !value.is_known() {
-            return retyped(value, block.implied_type());
+            return with_type(value, block.implied_type());
         }
         let Some(given) = value.as_entries() else {
-            self.problem("Unsuitable value type", format!("expected an object, found {}", a(&value.ty())));
+            self.report("Unsuitable value type", format!("expected an object, found {}", with_article(&value.ty())));
             return Value::null(block.implied_type());
         };
-        let mut content = self.attributes(&block.attributes, value);
+        let mut content = self.read_attributes(&block.attributes, value);
         for nested in &block.blocks {
             let name = Arc::clone(&nested.name);
             let read = match given.get(&nested.name) {
-                Some(given) if !given.is_null() => {
-                    self.at(PathStep::Attribute(Arc::clone(&name)), |reader| reader.nested_blocks(nested, given))
-                }
+                Some(given) if !given.is_null() => self.with_step(PathStep::Attribute(Arc::clone(&name)), |reader| {
+                    reader.read_nested_blocks(nested, given)
+                }),
                 _ => empty_nested_block(nested),
             };
-            self.at(PathStep::Attribute(Arc::clone(&name)), |reader| reader.block_count(nested, &read));
+            self.with_step(PathStep::Attribute(Arc::clone(&name)), |reader| reader.check_block_count(nested, &read));
             content.push((name, read));
         }
-        self.unsupported(given.keys(), |name| block.attribute(name).is_some() || block.nested_block(name).is_some());
+        self.report_unsupported(given.keys(), |name| {
+            block.attribute(name).is_some() || block.nested_block(name).is_some()
+        });
         Value::object(content).with_marks(value.marks())
     }
 
-    fn attributes(&mut self, attributes: &[Attribute], object: &Value) -> Vec<(Arc<str>, Value)> {
+    fn read_attributes(&mut self, attributes: &[Attribute], object: &Value) -> Vec<(Arc<str>, Value)> {
         attributes
             .iter()
             .map(|attribute| {
                 let given = object.as_entries().and_then(|entries| entries.get(&attribute.name));
                 let step = PathStep::Attribute(Arc::clone(&attribute.name));
-                (Arc::clone(&attribute.name), self.at(step, |reader| reader.attribute(attribute, given)))
+                (Arc::clone(&attribute.name), self.with_step(step, |reader| reader.read_attribute(attribute, given)))
             })
             .collect()
     }
 
-    fn attribute(&mut self, attribute: &Attribute, given: Option<&Value>) -> Value {
+    fn read_attribute(&mut self, attribute: &Attribute, given: Option<&Value>) -> Value {
         let given = match given {
             Some(given) if !given.is_null() => given,
             _ => {
                 if attribute.required {
-                    self.problem(
+                    self.report(
                         "Missing required argument",
                         format!("the argument {:?} is required, but it is not set", attribute.name),
                     );
@@ -100,19 +102,19 @@ impl Reader {
             }
         };
         if attribute.computed && !attribute.optional && !attribute.required {
-            self.problem(
+            self.report(
                 "Value for a read-only attribute",
                 format!("{:?} is computed by the provider and cannot be set", attribute.name),
             );
             return Value::null(attribute.implied_type());
         }
         match &attribute.ty {
-            AttributeType::Plain(ty) => self.converted(&attribute.name, given, ty),
-            AttributeType::Nested(nested) => self.nested_attribute(&attribute.name, nested, given),
+            AttributeType::Plain(ty) => self.convert_value(&attribute.name, given, ty),
+            AttributeType::Nested(nested) => self.read_nested_attribute(&attribute.name, nested, given),
         }
     }
 
-    fn converted(&mut self, name: &str, given: &Value, ty: &Type) -> Value {
+    fn convert_value(&mut self, name: &str, given: &Value, ty: &Type) -> Value {
         match convert::convert(given, ty) {
             Ok(value) => value,
             Err(error) => {
@@ -124,44 +126,47 @@ impl Reader {
         }
     }
 
-    fn nested_attribute(&mut self, name: &str, nested: &NestedObject, given: &Value) -> Value {
+    fn read_nested_attribute(&mut self, name: &str, nested: &NestedObject, given: &Value) -> Value {
         if !given.is_known() {
-            return retyped(given, nested.implied_type());
+            return with_type(given, nested.implied_type());
         }
         let object_type = nested.object_type();
-        self.collection(nested.nesting, name, given, &object_type, &mut |reader, object| {
+        self.read_collection(nested.nesting, name, given, &object_type, &mut |reader, object| {
             if !object.is_known() || object.is_null() {
-                return retyped(object, nested.object_type());
+                return with_type(object, nested.object_type());
             }
             let Some(entries) = object.as_entries() else {
-                reader.problem(
+                reader.report(
                     "Incorrect attribute value type",
-                    format!("inappropriate value for attribute {name:?}: object required, not {}", a(&object.ty())),
+                    format!(
+                        "inappropriate value for attribute {name:?}: object required, not {}",
+                        with_article(&object.ty())
+                    ),
                 );
                 return Value::null(nested.object_type());
             };
-            let read = reader.attributes(&nested.attributes, object);
+            let read = reader.read_attributes(&nested.attributes, object);
             let known = |name: &str| nested.attributes.iter().any(|attribute| &*attribute.name == name);
-            reader.unsupported(entries.keys(), known);
+            reader.report_unsupported(entries.keys(), known);
             Value::object(read).with_marks(object.marks())
         })
     }
 
-    fn nested_blocks(&mut self, nested: &NestedBlock, given: &Value) -> Value {
+    fn read_nested_blocks(&mut self, nested: &NestedBlock, given: &Value) -> Value {
         if !given.is_known() {
-            return retyped(given, nested.implied_type());
+            return with_type(given, nested.implied_type());
         }
         let content = nested.block.implied_type();
-        self.collection(nested.nesting, &nested.name, given, &content, &mut |reader, element| {
+        self.read_collection(nested.nesting, &nested.name, given, &content, &mut |reader, element| {
             if element.is_null() {
-                reader.problem("Invalid block", "a block cannot be null".to_owned());
+                reader.report("Invalid block", "a block cannot be null".to_owned());
             }
-            reader.block(&nested.block, element)
+            reader.read_block(&nested.block, element)
         })
     }
 
     /// Converts the elements of a collection for `nesting`. Returns a tuple or object if their types may differ.
-    fn collection(
+    fn read_collection(
         &mut self,
         nesting: Nesting,
         name: &str,
@@ -181,7 +186,7 @@ impl Reader {
                         } else {
                             PathStep::Key(Arc::clone(key))
                         };
-                        (Arc::clone(key), self.at(step, |reader| read(reader, element)))
+                        (Arc::clone(key), self.with_step(step, |reader| read(reader, element)))
                     })
                     .collect();
                 if differing { Value::object(entries) } else { Value::map(element_type.clone(), entries) }
@@ -190,7 +195,7 @@ impl Reader {
                 let items: Vec<Value> = given
                     .children()
                     .zip(0..)
-                    .map(|(element, index)| self.at(PathStep::Index(index), |reader| read(reader, element)))
+                    .map(|(element, index)| self.with_step(PathStep::Index(index), |reader| read(reader, element)))
                     .collect();
                 match nesting {
                     Nesting::Set => Value::set(element_type.clone(), items),
@@ -200,54 +205,55 @@ impl Reader {
             }
             _ => {
                 let want = if nesting == Nesting::Map { "a map" } else { "a list" };
-                let message = format!("inappropriate value for {name:?}: {want} is required, not {}", a(&given.ty()));
-                self.problem("Incorrect attribute value type", message);
+                let message =
+                    format!("inappropriate value for {name:?}: {want} is required, not {}", with_article(&given.ty()));
+                self.report("Incorrect attribute value type", message);
                 return Value::null(nesting.wrap(element_type.clone()));
             }
         };
         collected.with_marks(given.marks())
     }
 
-    fn block_count(&mut self, nested: &NestedBlock, read: &Value) {
+    fn check_block_count(&mut self, nested: &NestedBlock, read: &Value) {
         if !read.is_known() {
             return;
         }
         let name = &nested.name;
         let count = match nested.nesting {
             Nesting::Single if nested.min_items > 0 && read.is_null() => {
-                return self.problem("Insufficient blocks", format!("a {name:?} block is required"));
+                return self.report("Insufficient blocks", format!("a {name:?} block is required"));
             }
             Nesting::List | Nesting::Set => read.children().count() as u64,
             _ => return,
         };
         if count < nested.min_items {
             let message = format!("at least {} {name:?} blocks are required, but there are {count}", nested.min_items);
-            self.problem("Insufficient blocks", message);
+            self.report("Insufficient blocks", message);
         }
         if nested.max_items > 0 && count > nested.max_items {
             let message =
                 format!("no more than {} {name:?} blocks are allowed, but there are {count}", nested.max_items);
-            self.problem("Too many blocks", message);
+            self.report("Too many blocks", message);
         }
     }
 
-    fn unsupported<'k>(&mut self, given: impl Iterator<Item = &'k Arc<str>>, known: impl Fn(&str) -> bool) {
+    fn report_unsupported<'k>(&mut self, given: impl Iterator<Item = &'k Arc<str>>, known: impl Fn(&str) -> bool) {
         for name in given.filter(|name| !known(name)) {
-            self.at(PathStep::Attribute(Arc::clone(name)), |reader| {
-                reader.problem("Unsupported argument", format!("an argument named {name:?} is not expected here"));
+            self.with_step(PathStep::Attribute(Arc::clone(name)), |reader| {
+                reader.report("Unsupported argument", format!("an argument named {name:?} is not expected here"));
             });
         }
     }
 }
 
 /// A null or unknown value with another type.
-fn retyped(value: &Value, ty: Type) -> Value {
+fn with_type(value: &Value, ty: Type) -> Value {
     let retyped = if value.is_known() { Value::null(ty) } else { Value::unknown(ty) };
     retyped.with_marks(value.marks())
 }
 
 /// The type with its article.
-fn a(ty: &Type) -> String {
+fn with_article(ty: &Type) -> String {
     match ty {
         Type::Object(_) => "an object".to_owned(),
         Type::Tuple(_) | Type::List(_) => "a list".to_owned(),

@@ -14,41 +14,41 @@ pub(super) struct Mismatch {
 
 /// Returns all mismatches between `value` and `block`. Null matches every block.
 pub(super) fn block_mismatches(block: &Block, value: &Value) -> Vec<Mismatch> {
-    let mut found = Found { path: Path::root(), mismatches: Vec::new() };
+    let mut found = MismatchCollector { path: Path::root(), mismatches: Vec::new() };
     if !value.is_null() {
-        found.block(block, value);
+        found.check_block(block, value);
     }
     found.mismatches
 }
 
 /// Returns all mismatches between `value` and `want`.
 pub(super) fn type_mismatches(value: &Value, want: &Type) -> Vec<Mismatch> {
-    let mut found = Found { path: Path::root(), mismatches: Vec::new() };
+    let mut found = MismatchCollector { path: Path::root(), mismatches: Vec::new() };
     if !value.is_null() {
-        found.value(value, want);
+        found.check_value(value, want);
     }
     found.mismatches
 }
 
-struct Found {
+struct MismatchCollector {
     path: Path,
     mismatches: Vec<Mismatch>,
 }
 
-impl Found {
+impl MismatchCollector {
     fn add(&mut self, message: String) {
         self.mismatches.push(Mismatch { path: self.path.clone(), message });
     }
 
-    fn at(&mut self, step: PathStep, check: impl FnOnce(&mut Self)) {
+    fn with_step(&mut self, step: PathStep, check: impl FnOnce(&mut Self)) {
         self.path.push(step);
         check(self);
         self.path.pop();
     }
 
-    fn block(&mut self, block: &Block, value: &Value) {
+    fn check_block(&mut self, block: &Block, value: &Value) {
         let attributes = match value.kind() {
-            ValueKind::Null(ty) | ValueKind::Unknown(ty, _) => return self.ty(ty, &block.implied_type()),
+            ValueKind::Null(ty) | ValueKind::Unknown(ty, _) => return self.check_type(ty, &block.implied_type()),
             ValueKind::Object(attributes) => attributes,
             _ => return self.add(format!("an object is required, but received {}", value.ty())),
         };
@@ -57,7 +57,9 @@ impl Found {
                 None => self.add(format!("missing attribute {:?}", attribute.name)),
                 Some(value) => {
                     let want = attribute.implied_type();
-                    self.at(PathStep::Attribute(Arc::clone(&attribute.name)), |found| found.value(value, &want));
+                    self.with_step(PathStep::Attribute(Arc::clone(&attribute.name)), |found| {
+                        found.check_value(value, &want)
+                    });
                 }
             }
         }
@@ -65,7 +67,9 @@ impl Found {
             match attributes.get(&nested.name) {
                 None => self.add(format!("missing attribute {:?}", nested.name)),
                 Some(value) => {
-                    self.at(PathStep::Attribute(Arc::clone(&nested.name)), |found| found.nested(nested, value));
+                    self.with_step(PathStep::Attribute(Arc::clone(&nested.name)), |found| {
+                        found.check_nested_block(nested, value)
+                    });
                 }
             }
         }
@@ -76,10 +80,10 @@ impl Found {
         }
     }
 
-    fn nested(&mut self, nested: &NestedBlock, value: &Value) {
+    fn check_nested_block(&mut self, nested: &NestedBlock, value: &Value) {
         let fits = match (nested.nesting, value.kind()) {
-            (_, ValueKind::Null(ty) | ValueKind::Unknown(ty, _)) => return self.ty(ty, &nested.implied_type()),
-            (Nesting::Single | Nesting::Group, _) => return self.block(&nested.block, value),
+            (_, ValueKind::Null(ty) | ValueKind::Unknown(ty, _)) => return self.check_type(ty, &nested.implied_type()),
+            (Nesting::Single | Nesting::Group, _) => return self.check_block(&nested.block, value),
             (Nesting::Set, ValueKind::Set(..)) => true,
             (Nesting::List, ValueKind::List(..)) | (Nesting::Map, ValueKind::Map(..)) => {
                 !nested.block.implied_type().has_dynamic()
@@ -98,28 +102,28 @@ impl Found {
             return self.add(format!("{want} of nested blocks is required, but received {}", value.ty()));
         }
         for (step, element) in elements(value) {
-            self.at(step, |found| found.block(&nested.block, element));
+            self.with_step(step, |found| found.check_block(&nested.block, element));
         }
     }
 
-    fn value(&mut self, value: &Value, want: &Type) {
+    fn check_value(&mut self, value: &Value, want: &Type) {
         match (value.kind(), want) {
             (_, Type::Dynamic) => {}
-            (ValueKind::Null(ty) | ValueKind::Unknown(ty, _), want) => self.ty(ty, want),
+            (ValueKind::Null(ty) | ValueKind::Unknown(ty, _), want) => self.check_type(ty, want),
             (ValueKind::List(..), Type::List(element))
             | (ValueKind::Set(..), Type::Set(element))
             | (ValueKind::Map(..), Type::Map(element)) => {
                 let parts = elements(value);
                 if parts.is_empty() {
-                    return self.ty(&value.ty(), want);
+                    return self.check_type(&value.ty(), want);
                 }
                 for (step, part) in parts {
-                    self.at(step, |found| found.value(part, element));
+                    self.with_step(step, |found| found.check_value(part, element));
                 }
             }
             (ValueKind::Tuple(items), Type::Tuple(types)) if items.len() == types.len() => {
                 for ((step, part), ty) in elements(value).into_iter().zip(types.iter()) {
-                    self.at(step, |found| found.value(part, ty));
+                    self.with_step(step, |found| found.check_value(part, ty));
                 }
             }
             (ValueKind::Object(attributes), Type::Object(object)) => {
@@ -127,7 +131,7 @@ impl Found {
                     match attributes.get(name) {
                         None => self.add(format!("missing attribute {name:?}")),
                         Some(part) => {
-                            self.at(PathStep::Attribute(Arc::clone(name)), |found| found.value(part, ty));
+                            self.with_step(PathStep::Attribute(Arc::clone(name)), |found| found.check_value(part, ty));
                         }
                     }
                 }
@@ -135,11 +139,11 @@ impl Found {
                     self.add(format!("unsupported attribute {name:?}"));
                 }
             }
-            (_, want) => self.ty(&value.ty(), want),
+            (_, want) => self.check_type(&value.ty(), want),
         }
     }
 
-    fn ty(&mut self, given: &Type, want: &Type) {
+    fn check_type(&mut self, given: &Type, want: &Type) {
         if !type_conforms(given, want) {
             self.add(format!("{want} is required, but received {given}"));
         }

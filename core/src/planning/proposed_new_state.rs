@@ -3,7 +3,7 @@
 //! The behaviour matches Terraform 1.17's `objchange.ProposedNew`, including its quirks, because providers depend on
 //! them.
 
-use super::compare::{elements, member, same_value, with_elements};
+use super::compare::{elements, get_field, same_value, with_elements};
 use super::empty::empty_block;
 use super::set_index::prior_candidates;
 use crate::cty::{PathStep, Type, Value, ValueKind};
@@ -37,8 +37,8 @@ pub fn proposed_new_state(block: &Block, prior: &Value, config: &Value) -> Value
     };
     let attributes = proposed_attributes(&block.attributes, prior, config);
     let blocks = block.blocks.iter().map(|nested| {
-        let prior = member(prior, &nested.name, || nested.implied_type());
-        let config = member(config, &nested.name, || nested.implied_type());
+        let prior = get_field(prior, &nested.name, || nested.implied_type());
+        let config = get_field(config, &nested.name, || nested.implied_type());
         (nested.name.clone(), proposed_nested_block(nested, &prior, &config))
     });
     Value::object(attributes.into_iter().chain(blocks)).with_marks(config.marks())
@@ -48,8 +48,8 @@ fn proposed_attributes(attributes: &[Attribute], prior: &Value, config: &Value) 
     attributes
         .iter()
         .map(|attribute| {
-            let prior = member(prior, &attribute.name, || attribute.implied_type());
-            let config = member(config, &attribute.name, || attribute.implied_type());
+            let prior = get_field(prior, &attribute.name, || attribute.implied_type());
+            let config = get_field(config, &attribute.name, || attribute.implied_type());
             (attribute.name.clone(), proposed_attribute(attribute, prior, config))
         })
         .collect()
@@ -68,25 +68,25 @@ fn proposed_attribute(attribute: &Attribute, prior: Value, config: Value) -> Val
 /// Whether the prior value of an optional nested attribute holds anything that the provider cannot have computed.
 fn was_configured(attribute: &Attribute, prior: &Value) -> bool {
     let AttributeType::Nested(nested) = &attribute.ty else { return false };
-    attribute.optional && holds_configured_part(nested, prior)
+    attribute.optional && has_configured_value(nested, prior)
 }
 
-fn holds_configured_part(nested: &NestedObject, value: &Value) -> bool {
-    objects(nested.nesting, value).into_iter().any(|object| {
+fn has_configured_value(nested: &NestedObject, value: &Value) -> bool {
+    nested_objects(nested.nesting, value).into_iter().any(|object| {
         nested.attributes.iter().any(|attribute| match object.attribute(&attribute.name) {
             None => false,
             Some(value) if value.is_null() => false,
             Some(_) if !attribute.computed => true,
             Some(value) => match &attribute.ty {
                 AttributeType::Plain(_) => false,
-                AttributeType::Nested(inner) => holds_configured_part(inner, value),
+                AttributeType::Nested(inner) => has_configured_value(inner, value),
             },
         })
     })
 }
 
 /// The objects that a nested value consists of.
-fn objects(nesting: Nesting, value: &Value) -> Vec<&Value> {
+fn nested_objects(nesting: Nesting, value: &Value) -> Vec<&Value> {
     match nesting {
         Nesting::Single | Nesting::Group => vec![value],
         Nesting::List | Nesting::Set | Nesting::Map => value.children().collect(),
@@ -98,7 +98,7 @@ fn proposed_nested_block(nested: &NestedBlock, prior: &Value, config: &Value) ->
     if !config.is_known() {
         return config.clone();
     }
-    let content = Content::Block(&nested.block);
+    let content = ElementSchema::Block(&nested.block);
     match nested.nesting {
         Nesting::Single if config.is_null() => config.clone(),
         Nesting::Single | Nesting::Group => proposed_new_state(&nested.block, prior, config),
@@ -112,9 +112,9 @@ fn proposed_nested_attribute(nested: &NestedObject, prior: &Value, config: &Valu
     if !config.is_known() || config.is_null() {
         return config.clone();
     }
-    let content = Content::Object(nested);
+    let content = ElementSchema::Object(nested);
     match nested.nesting {
-        Nesting::Single | Nesting::Group => content.proposed(prior, config),
+        Nesting::Single | Nesting::Group => content.proposed_value(prior, config),
         Nesting::List => proposed_list(content, prior, config),
         Nesting::Map => proposed_map(content, prior, config),
         Nesting::Set => proposed_set(content, prior, config),
@@ -123,13 +123,13 @@ fn proposed_nested_attribute(nested: &NestedObject, prior: &Value, config: &Valu
 
 /// The schema of a collection's elements.
 #[derive(Clone, Copy)]
-pub(super) enum Content<'s> {
+pub(super) enum ElementSchema<'s> {
     Block(&'s Block),
     Object(&'s NestedObject),
 }
 
-impl<'s> Content<'s> {
-    fn proposed(self, prior: &Value, config: &Value) -> Value {
+impl<'s> ElementSchema<'s> {
+    fn proposed_value(self, prior: &Value, config: &Value) -> Value {
         match self {
             Self::Block(block) => proposed_new_state(block, prior, config),
             Self::Object(_) if config.is_null() => config.clone(),
@@ -155,12 +155,12 @@ impl<'s> Content<'s> {
 }
 
 /// Merges by index. New elements are unchanged.
-fn proposed_list(content: Content<'_>, prior: &Value, config: &Value) -> Value {
+fn proposed_list(content: ElementSchema<'_>, prior: &Value, config: &Value) -> Value {
     let proposed = elements(config)
         .into_iter()
         .map(|(step, element)| match prior.step(&step) {
-            _ if !prior.is_known() => content.proposed(&Value::unknown(element.ty()), element),
-            Some(prior) => content.proposed(prior, element),
+            _ if !prior.is_known() => content.proposed_value(&Value::unknown(element.ty()), element),
+            Some(prior) => content.proposed_value(prior, element),
             None => element.clone(),
         })
         .collect();
@@ -168,7 +168,7 @@ fn proposed_list(content: Content<'_>, prior: &Value, config: &Value) -> Value {
 }
 
 /// Merges by key. Maps of blocks with dynamic attributes are represented as objects.
-fn proposed_map(content: Content<'_>, prior: &Value, config: &Value) -> Value {
+fn proposed_map(content: ElementSchema<'_>, prior: &Value, config: &Value) -> Value {
     let prior_of = |step: &PathStep, element: &Value| {
         if !prior.is_known() {
             return Value::unknown(element.ty());
@@ -179,19 +179,19 @@ fn proposed_map(content: Content<'_>, prior: &Value, config: &Value) -> Value {
     };
     let proposed = elements(config)
         .into_iter()
-        .map(|(step, element)| content.proposed(&prior_of(&step, element), element))
+        .map(|(step, element)| content.proposed_value(&prior_of(&step, element), element))
         .collect();
     with_elements(config, proposed)
 }
 
 /// Merges matching elements in set order, using each prior element at most once.
-fn proposed_set(content: Content<'_>, prior: &Value, config: &Value) -> Value {
+fn proposed_set(content: ElementSchema<'_>, prior: &Value, config: &Value) -> Value {
     let [configured, prior] = [config, prior].map(|set| set.children().collect::<Vec<_>>());
     let mut unused = prior_candidates(content, &configured, &prior);
     let proposed = configured.iter().enumerate().map(|(index, element)| {
-        match unused.take(index, |at| may_have_become(content, element, prior[at])) {
-            Some(at) => content.proposed(prior[at], element),
-            None => content.proposed(&Value::null(element.ty()), element),
+        match unused.take(index, |at| matches_prior(content, element, prior[at])) {
+            Some(at) => content.proposed_value(prior[at], element),
+            None => content.proposed_value(&Value::null(element.ty()), element),
         }
     });
     with_elements(config, proposed.collect())
@@ -199,7 +199,7 @@ fn proposed_set(content: Content<'_>, prior: &Value, config: &Value) -> Value {
 
 /// Whether `prior` equals `config` apart from omitted computed attributes. Only values in `prior` are compared. Nested
 /// sets must be equal, because their elements cannot be correlated.
-pub(super) fn may_have_become(content: Content<'_>, config: &Value, prior: &Value) -> bool {
+pub(super) fn matches_prior(content: ElementSchema<'_>, config: &Value, prior: &Value) -> bool {
     #[cfg(test)]
     super::tests::sets::count_comparison();
     if same_value(config, prior) || prior.is_null() || !prior.is_known() {
@@ -207,12 +207,14 @@ pub(super) fn may_have_become(content: Content<'_>, config: &Value, prior: &Valu
     }
     let attributes = content.attributes().iter().all(|attribute| {
         let Some(prior) = prior.attribute(&attribute.name) else { return true };
-        let Some(config) = part_of(config, &PathStep::Attribute(attribute.name.clone()), prior) else { return false };
+        let Some(config) = config_child(config, &PathStep::Attribute(attribute.name.clone()), prior) else {
+            return false;
+        };
         match &attribute.ty {
             _ if same_value(&config, prior) => true,
             _ if is_set(&config) => false,
             AttributeType::Nested(nested) => {
-                nested_may_have_become(nested.nesting, Content::Object(nested), &config, prior)
+                nested_matches_prior(nested.nesting, ElementSchema::Object(nested), &config, prior)
             }
             AttributeType::Plain(_) => attribute.computed && config.is_null(),
         }
@@ -220,24 +222,26 @@ pub(super) fn may_have_become(content: Content<'_>, config: &Value, prior: &Valu
     attributes
         && content.blocks().iter().all(|nested| {
             let Some(prior) = prior.attribute(&nested.name) else { return true };
-            let Some(config) = part_of(config, &PathStep::Attribute(nested.name.clone()), prior) else { return false };
+            let Some(config) = config_child(config, &PathStep::Attribute(nested.name.clone()), prior) else {
+                return false;
+            };
             same_value(&config, prior)
                 || (!is_set(&config)
-                    && nested_may_have_become(nested.nesting, Content::Block(&nested.block), &config, prior))
+                    && nested_matches_prior(nested.nesting, ElementSchema::Block(&nested.block), &config, prior))
         })
 }
 
-fn nested_may_have_become(nesting: Nesting, content: Content<'_>, config: &Value, prior: &Value) -> bool {
+fn nested_matches_prior(nesting: Nesting, content: ElementSchema<'_>, config: &Value, prior: &Value) -> bool {
     match nesting {
-        Nesting::Single | Nesting::Group => may_have_become(content, config, prior),
+        Nesting::Single | Nesting::Group => matches_prior(content, config, prior),
         Nesting::List | Nesting::Set | Nesting::Map => elements(prior).into_iter().all(|(step, prior)| {
-            part_of(config, &step, prior).is_some_and(|config| may_have_become(content, &config, prior))
+            config_child(config, &step, prior).is_some_and(|config| matches_prior(content, &config, prior))
         }),
     }
 }
 
 /// The part of a configuration value that corresponds to a prior part; a part of something unknown is unknown.
-fn part_of(config: &Value, step: &PathStep, prior: &Value) -> Option<Value> {
+fn config_child(config: &Value, step: &PathStep, prior: &Value) -> Option<Value> {
     if config.is_known() { config.step(step).cloned() } else { Some(Value::unknown(prior.ty())) }
 }
 

@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 
-use super::placeholders::HIDDEN;
+use super::placeholders::HIDDEN_KEY;
 use crate::cty::Number;
 
 /// A difference between two messages.
@@ -35,35 +35,35 @@ pub fn differences(recorded: &Json, now: &Json) -> Vec<Difference> {
 
 fn compare(recorded: &Json, now: &Json, path: &mut String, found: &mut Vec<Difference>) {
     match (recorded, now) {
-        (Json::Object(one), now) if one.contains_key(HIDDEN) && !now.is_null() => {}
+        (Json::Object(one), now) if one.contains_key(HIDDEN_KEY) && !now.is_null() => {}
         (Json::Object(one), Json::Object(other)) => {
             for (name, recorded) in one {
-                within(path, &member(name), |path| match other.get(name) {
+                with_segment(path, &field_segment(name), |path| match other.get(name) {
                     Some(now) => compare(recorded, now, path, found),
                     None => found.push(Difference { path: path.clone(), recorded: Some(recorded.clone()), now: None }),
                 });
             }
             for (name, now) in other.iter().filter(|(name, _)| !one.contains_key(*name)) {
-                within(path, &member(name), |path| {
+                with_segment(path, &field_segment(name), |path| {
                     found.push(Difference { path: path.clone(), recorded: None, now: Some(now.clone()) });
                 });
             }
         }
         (Json::Array(one), Json::Array(other)) if one.len() == other.len() => {
             for (index, (recorded, now)) in one.iter().zip(other).enumerate() {
-                within(path, &format!("[{index}]"), |path| compare(recorded, now, path, found));
+                with_segment(path, &format!("[{index}]"), |path| compare(recorded, now, path, found));
             }
         }
-        (Json::String(one), Json::String(other)) if one != other => match (object_in(one), object_in(other)) {
+        (Json::String(one), Json::String(other)) if one != other => match (parse_object(one), parse_object(other)) {
             (Some(recorded), Some(now)) => compare(&recorded, &now, path, found),
-            _ => found.push(different(recorded, now, path)),
+            _ => found.push(new_difference(recorded, now, path)),
         },
         _ if is_same(recorded, now) => {}
-        _ => found.push(different(recorded, now, path)),
+        _ => found.push(new_difference(recorded, now, path)),
     }
 }
 
-fn different(recorded: &Json, now: &Json, path: &str) -> Difference {
+fn new_difference(recorded: &Json, now: &Json, path: &str) -> Difference {
     Difference { path: path.to_owned(), recorded: Some(recorded.clone()), now: Some(now.clone()) }
 }
 
@@ -75,16 +75,16 @@ fn is_same(recorded: &Json, now: &Json) -> bool {
     recorded == now || number(recorded).is_some_and(|one| Some(one) == number(now))
 }
 
-fn object_in(text: &str) -> Option<Json> {
+fn parse_object(text: &str) -> Option<Json> {
     serde_json::from_str(text).ok().filter(Json::is_object)
 }
 
-fn member(name: &str) -> String {
+fn field_segment(name: &str) -> String {
     let is_plain = name.chars().all(|letter| letter.is_alphanumeric() || letter == '_');
     if is_plain { format!(".{name}") } else { format!("[{name:?}]") }
 }
 
-fn within(path: &mut String, step: &str, then: impl FnOnce(&mut String)) {
+fn with_segment(path: &mut String, step: &str, then: impl FnOnce(&mut String)) {
     let length = path.len();
     let step = if path.is_empty() { step.trim_start_matches('.') } else { step };
     path.push_str(step);

@@ -21,6 +21,10 @@ use crate::CallError;
 use crate::cty::Value;
 pub use crate::mask::carry_marks;
 
+// Released names.
+#[doc(hidden)]
+pub use self::CallStart as Begun;
+
 /// The format version. Readers reject unsupported versions.
 pub const FORMAT: u64 = 1;
 
@@ -53,7 +57,7 @@ pub struct MarkedState(pub Value);
 
 /// A call that has begun.
 #[derive(Clone, Copy, Debug)]
-pub struct Begun {
+pub struct CallStart {
     number: u64,
     at: Instant,
 }
@@ -111,14 +115,14 @@ impl Recorder {
     }
 
     /// Starts a call. Sequence numbers and timestamps record the order and overlap of calls.
-    pub fn begin(&self) -> Begun {
-        Begun { number: self.calls.fetch_add(1, Ordering::Relaxed), at: Instant::now() }
+    pub fn begin(&self) -> CallStart {
+        CallStart { number: self.calls.fetch_add(1, Ordering::Relaxed), at: Instant::now() }
     }
 
     /// Records a finished call. Register its sensitive values with [`Self::placeholders`] first. This method redacts
     /// other copies of them.
-    pub fn end(&self, begun: Begun, exchange: Exchange) {
-        let mut line = self.line(exchange.side.name());
+    pub fn end(&self, begun: CallStart, exchange: Exchange) {
+        let mut line = self.new_line(exchange.side.name());
         line.insert("call".to_owned(), begun.number.into());
         line.insert("procedure".to_owned(), exchange.procedure.into());
         for (name, text) in [("resource", exchange.resource), ("subject", exchange.subject.clone())] {
@@ -136,34 +140,34 @@ impl Recorder {
         let mut request = exchange.request;
         self.placeholders.mask_call(exchange.subject.as_deref(), &mut [&mut request, &mut answer]);
         line.extend([("request".to_owned(), request), (name.to_owned(), answer)]);
-        self.put(line);
+        self.write_line(line);
     }
 
     /// Records metadata, such as the package being served.
     pub fn note(&self, kind: &str, facts: Map<String, Json>) {
-        let mut line = self.line(kind);
+        let mut line = self.new_line(kind);
         let mut facts = Json::Object(facts);
         self.placeholders.mask_call(None, &mut [&mut facts]);
         if let Json::Object(facts) = facts {
             line.extend(facts);
         }
-        self.put(line);
+        self.write_line(line);
     }
 
     /// Records a schema: it holds no values, and so no secrets.
     pub fn schema(&self, procedure: &str, response: Json) {
-        let mut line = self.line("schema");
+        let mut line = self.new_line("schema");
         line.insert("procedure".to_owned(), procedure.into());
         line.insert("response".to_owned(), response);
-        self.put(line);
+        self.write_line(line);
     }
 
-    fn line(&self, kind: &str) -> Map<String, Json> {
+    fn new_line(&self, kind: &str) -> Map<String, Json> {
         let head = [("format", Json::from(FORMAT)), ("kind", kind.into()), ("process", self.process.clone().into())];
         head.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
     }
 
-    fn put(&self, line: Map<String, Json>) {
+    fn write_line(&self, line: Map<String, Json>) {
         let mut text = Json::Object(line).to_string();
         text.push('\n');
         (self.write)(&text);

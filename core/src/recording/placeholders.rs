@@ -15,23 +15,23 @@ use serde_json::{Value as Json, json};
 use super::STRUCTURAL;
 use super::substitution::{PREFIX, Substitutions, placeholder_length};
 use crate::cty::{Number, Type, Value};
-use crate::mask::rules::{self, SHORTEST_IN_WORD, is_long};
+use crate::mask::rules::{self, MIN_SUBSTRING_LEN, is_long};
 
 /// The first numeric placeholder. It fits every number type and is unlikely to occur in real data.
 const FIRST_NUMBER: u64 = 900_000_001;
 
 /// Fields that contain type tags rather than data. The last is Pulumi's signature key.
-const OF_THE_FORM: [&str; 3] = ["$unknown", "$type", "4dabf18193072939515e22adb298388d"];
+const TYPE_TAG_FIELDS: [&str; 3] = ["$unknown", "$type", "4dabf18193072939515e22adb298388d"];
 
 /// The key that marks a hidden value: `{"$hidden": true}`.
-pub(super) const HIDDEN: &str = "$hidden";
+pub(super) const HIDDEN_KEY: &str = "$hidden";
 
 /// Maps the secrets of a process to placeholders.
 #[derive(Default)]
-pub struct Placeholders(Mutex<Known>);
+pub struct Placeholders(Mutex<PlaceholderTable>);
 
 #[derive(Default)]
-struct Known {
+struct PlaceholderTable {
     count: u64,
     texts: BTreeMap<String, String>,
     /// The secrets that are replaced in every call.
@@ -58,27 +58,27 @@ struct Known {
 impl Placeholders {
     /// Registers a secret string and returns its placeholder. The empty string maps to itself.
     pub fn text(&self, secret: &str) -> String {
-        self.known().secret_text(secret)
+        self.lock_table().register_secret(secret)
     }
 
     /// Registers secret bytes and returns their placeholder.
     pub fn bytes(&self, secret: &[u8]) -> String {
         match std::str::from_utf8(secret) {
             Ok(text) => self.text(text),
-            Err(_) => self.known().bytes(secret),
+            Err(_) => self.lock_table().bytes_placeholder(secret),
         }
     }
 
     /// Treats all of `json` as secret and replaces its contents.
     pub fn replace(&self, json: &mut Json) {
-        self.known().replace(json);
+        self.lock_table().replace(json);
     }
 
     /// Replaces copies of known secrets, including substrings, embedded JSON and base64. Skips the top-level fields in
     /// `except`.
     pub fn mask(&self, json: &mut Json, except: &[&str]) {
-        let mut known = self.known();
-        let short = known.all_short();
+        let mut known = self.lock_table();
+        let short = known.short_substitutions();
         known.mask_message(json, except, &short);
     }
 
@@ -86,7 +86,7 @@ impl Placeholders {
     ///
     /// A short secret is replaced only if its placeholder occurs in this call or an earlier one for the same `subject`.
     pub fn mask_call(&self, subject: Option<&str>, messages: &mut [&mut Json]) {
-        self.known().in_scope(subject, |known, short| {
+        self.lock_table().with_scope(subject, |known, short| {
             messages.iter().for_each(|message| known.collect_short(message, short));
             messages.iter_mut().for_each(|message| known.mask_message(message, &STRUCTURAL, short));
         });
@@ -94,42 +94,42 @@ impl Placeholders {
 
     /// Assigns the short secrets whose placeholders occur in `message` to `subject`; see [`Self::mask_call`].
     pub fn assign(&self, subject: Option<&str>, message: &Json) {
-        self.known().in_scope(subject, |known, short| known.collect_short(message, short));
+        self.lock_table().with_scope(subject, |known, short| known.collect_short(message, short));
     }
 
     /// Notes which keys of a value are attribute names and which are map keys.
     pub(super) fn classify_keys(&self, value: &Value, ty: &Type) {
-        self.known().classify_keys(value, ty);
+        self.lock_table().classify_keys(value, ty);
     }
 
     /// Redacts a response value that is secret because it contains a secret. Known secrets, and strings never recorded
     /// in plaintext, get placeholders. The rest may or may not be secret, so it becomes `{"$hidden": true}` here and is
     /// not redacted elsewhere.
     pub fn hide_part(&self, json: &mut Json) {
-        let mut known = self.known();
+        let mut known = self.lock_table();
         match json {
             Json::Null => {}
             Json::String(text) if text.is_empty() || known.is_secret_text(text) => known.replace(json),
             Json::Number(number) if known.is_secret_number(number) => known.replace(json),
             Json::Array(_) | Json::Object(_) => known.replace(json),
-            _ => *json = json!({HIDDEN: true}),
+            _ => *json = json!({HIDDEN_KEY: true}),
         }
     }
 
     /// Redacts known secrets from a string.
     #[must_use]
     pub fn masked(&self, text: &str) -> String {
-        let known = self.known();
-        known.long.apply(&known.all_short(), text, |_| false)
+        let known = self.lock_table();
+        known.long.apply(&known.short_substitutions(), text, |_| false)
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
+    fn lock_table(&self) -> MutexGuard<'_, PlaceholderTable> {
         // The maps remain consistent after a panic.
         self.0.lock()
     }
 }
 
-impl Known {
+impl PlaceholderTable {
     fn is_secret_text(&self, text: &str) -> bool {
         self.texts.contains_key(text)
             || placeholder_length(text) == Some(text.len())
@@ -140,14 +140,14 @@ impl Known {
         number.to_string().parse().is_ok_and(|number| self.numbers.contains_key(&number))
     }
 
-    fn text(&mut self, secret: &str) -> String {
+    fn string_placeholder(&mut self, secret: &str) -> String {
         if secret.is_empty() || placeholder_length(secret) == Some(secret.len()) {
             return secret.to_owned();
         }
         if let Some(placeholder) = self.texts.get(secret) {
             return placeholder.clone();
         }
-        let placeholder = self.json_text(secret).unwrap_or_else(|| self.next_placeholder());
+        let placeholder = self.json_placeholder(secret).unwrap_or_else(|| self.next_placeholder());
         self.texts.insert(secret.to_owned(), placeholder.clone());
         self.replace_copies(secret, &placeholder);
         placeholder
@@ -167,8 +167,8 @@ impl Known {
     }
 
     /// Replaces the values inside a JSON string, so that consumers can still parse it.
-    fn json_text(&mut self, secret: &str) -> Option<String> {
-        let mut json = rules::document(secret)?;
+    fn json_placeholder(&mut self, secret: &str) -> Option<String> {
+        let mut json = rules::parse_json_secret(secret)?;
         self.replace(&mut json);
         Some(json.to_string())
     }
@@ -179,27 +179,27 @@ impl Known {
             Json::Bool(value) => *value = *self.first_bool.get_or_insert(*value) != *value,
             Json::Number(number) => {
                 if let Ok(secret) = number.to_string().parse() {
-                    *json = self.number(secret).into();
+                    *json = self.number_placeholder(secret).into();
                 }
             }
-            Json::String(text) => *text = self.secret_text(text),
+            Json::String(text) => *text = self.register_secret(text),
             Json::Array(items) => items.iter_mut().for_each(|item| self.replace(item)),
             Json::Object(members) => {
-                let members = members.iter_mut().filter(|(name, _)| !OF_THE_FORM.contains(&name.as_str()));
+                let members = members.iter_mut().filter(|(name, _)| !TYPE_TAG_FIELDS.contains(&name.as_str()));
                 members.for_each(|(_, member)| self.replace(member));
             }
         }
     }
 
     /// Registers placeholders for a string and for the fragments that messages may quote.
-    fn secret_text(&mut self, secret: &str) -> String {
-        let placeholder = self.text(secret);
-        rules::pieces(secret).for_each(|piece| drop(self.text(piece)));
+    fn register_secret(&mut self, secret: &str) -> String {
+        let placeholder = self.string_placeholder(secret);
+        rules::secret_fragments(secret).for_each(|piece| drop(self.string_placeholder(piece)));
         placeholder
     }
 
     /// Binary data can appear in strings only as base64.
-    fn bytes(&mut self, secret: &[u8]) -> String {
+    fn bytes_placeholder(&mut self, secret: &[u8]) -> String {
         let encoded = STANDARD.encode(secret);
         let placeholder = self.texts.get(&encoded).cloned().unwrap_or_else(|| self.next_placeholder());
         self.texts.insert(encoded, placeholder.clone());
@@ -207,7 +207,7 @@ impl Known {
         placeholder
     }
 
-    fn number(&mut self, secret: Number) -> u64 {
+    fn number_placeholder(&mut self, secret: Number) -> u64 {
         let next = FIRST_NUMBER + self.number_count;
         let is_placeholder = |number: &Number| {
             number
@@ -232,14 +232,14 @@ impl Known {
     }
 
     /// Runs `action` with the short secrets of `subject`. A call without a subject starts with none.
-    fn in_scope(&mut self, subject: Option<&str>, action: impl FnOnce(&mut Self, &mut Substitutions)) {
+    fn with_scope(&mut self, subject: Option<&str>, action: impl FnOnce(&mut Self, &mut Substitutions)) {
         let subject = subject.filter(|subject| !subject.is_empty());
         let mut short = subject.and_then(|subject| self.resources.remove(subject)).unwrap_or_default();
         action(self, &mut short);
         self.resources.extend(subject.map(|subject| (subject.to_owned(), short)));
     }
 
-    fn all_short(&self) -> Substitutions {
+    fn short_substitutions(&self) -> Substitutions {
         let mut all = Substitutions::default();
         self.short.iter().for_each(|(placeholder, secret)| all.add(secret, placeholder));
         all
@@ -295,7 +295,7 @@ impl Known {
             Json::Number(number) => {
                 let digits = number.to_string();
                 let digits = digits.trim_end_matches(".0");
-                if (is_long(digits) || short.has(digits))
+                if (is_long(digits) || short.contains(digits))
                     && let Some(placeholder) = digits.parse().ok().and_then(|number| self.numbers.get(&number))
                 {
                     *json = (*placeholder).into();
@@ -304,12 +304,12 @@ impl Known {
             Json::Array(items) => items.iter_mut().for_each(|item| self.mask(item, short)),
             Json::Object(fields) => {
                 for (key, mut field) in std::mem::take(fields) {
-                    if OF_THE_FORM.contains(&key.as_str()) {
+                    if TYPE_TAG_FIELDS.contains(&key.as_str()) {
                         self.mask_syntax(&mut field);
                         fields.insert(key, field);
                     } else {
                         self.mask(&mut field, short);
-                        rules::insert_distinct(fields, self.masked_key(&key), field);
+                        rules::insert_unique(fields, self.masked_key(&key), field);
                     }
                 }
             }
@@ -325,7 +325,7 @@ impl Known {
             Json::Object(fields) => {
                 for (key, mut field) in std::mem::take(fields) {
                     self.mask_syntax(&mut field);
-                    rules::insert_distinct(fields, self.masked_key(&key), field);
+                    rules::insert_unique(fields, self.masked_key(&key), field);
                 }
             }
             _ => {}
@@ -334,14 +334,15 @@ impl Known {
 
     fn masked_key(&self, key: &str) -> String {
         self.long.apply(&Substitutions::default(), key, |found| {
-            self.attribute_names.contains(key) || !self.map_keys.contains(key) && rules::coincides_with_name(key, found)
+            self.attribute_names.contains(key)
+                || !self.map_keys.contains(key) && rules::is_attribute_name_match(key, found)
         })
     }
 }
 
 /// Whether a string is a short number, such as a schema version, that is too common to redact elsewhere.
 fn is_short_number(text: &str) -> bool {
-    text.len() < SHORTEST_IN_WORD && text.parse::<Number>().is_ok()
+    text.len() < MIN_SUBSTRING_LEN && text.parse::<Number>().is_ok()
 }
 
 fn hash(text: &str) -> u64 {

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use crate::mask::index::{self, Index, Mode};
-use crate::mask::{rules, spellings};
+use crate::mask::{encodings, rules};
 
 /// The start of a string placeholder. A number follows.
 pub(super) const PREFIX: &str = "denobridge-secret-";
@@ -22,14 +22,14 @@ impl Substitutions {
             return;
         }
         // JSON documents often start alike, and replacing a prefix would corrupt the others.
-        let mode = if rules::document(secret).is_some() { Mode::Complete } else { Mode::of(secret) };
-        self.insert(spellings::escaped(secret, placeholder), mode);
-        self.insert(spellings::in_base64(secret.as_bytes(), placeholder), mode);
+        let mode = if rules::parse_json_secret(secret).is_some() { Mode::Complete } else { Mode::for_secret(secret) };
+        self.insert(encodings::escaped_variants(secret, placeholder), mode);
+        self.insert(encodings::base64_variants(secret.as_bytes(), placeholder), mode);
     }
 
     /// Adds binary data, which can only appear in base64.
     pub(super) fn add_bytes(&mut self, secret: &[u8], placeholder: &str) {
-        self.insert(spellings::in_base64(secret, placeholder), Mode::Prefix);
+        self.insert(encodings::base64_variants(secret, placeholder), Mode::Prefix);
     }
 
     fn insert(&mut self, spellings: impl IntoIterator<Item = (String, String)>, mode: Mode) {
@@ -38,7 +38,7 @@ impl Substitutions {
         }
     }
 
-    pub(super) fn has(&self, secret: &str) -> bool {
+    pub(super) fn contains(&self, secret: &str) -> bool {
         self.secrets.contains(secret)
     }
 

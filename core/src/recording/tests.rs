@@ -5,7 +5,7 @@ use serde_json::json;
 use super::*;
 use crate::cty::{Marks, Refinement, Type, Value};
 
-fn recorded(placeholders: &Placeholders, value: &Value, ty: &Type) -> Json {
+fn record_value(placeholders: &Placeholders, value: &Value, ty: &Type) -> Json {
     let json = to_json(value, ty, placeholders);
     let text = json.to_string();
     serde_json::from_str(&text).unwrap()
@@ -36,7 +36,7 @@ fn round_trips_recorded_values() {
         ("soon", Value::unknown_refined(Type::String, refinement)),
         ("soon_something", Value::unknown(Type::Dynamic)),
     ]);
-    let json = recorded(&Placeholders::default(), &value, &ty);
+    let json = record_value(&Placeholders::default(), &value, &ty);
     assert_eq!(json["any"], json!({"$type": ["list", "number"], "$value": [1]}));
     assert_eq!(json["big"].to_string(), "123456789012345678901234567890.123");
     assert_eq!(json["list"], json!([true, {"$unknown": true}]));
@@ -57,7 +57,7 @@ fn marked_values_get_typed_placeholders() {
         ("c", Value::bool(true).with_marks(Marks::SECRET)),
         ("d", Value::string("hunter2").with_marks(Marks::SECRET)),
     ]);
-    let json = recorded(&placeholders, &value, &ty);
+    let json = record_value(&placeholders, &value, &ty);
     let expected = json!({
         "a": {"k": "denobridge-secret-1"},
         "b": 900_000_001,
@@ -66,9 +66,9 @@ fn marked_values_get_typed_placeholders() {
     });
     assert_eq!(json, expected);
     assert!(from_json(&json, &ty).is_ok(), "placeholders can be played");
-    assert_eq!(recorded(&placeholders, &value, &ty), json, "the same secret has the same placeholder");
+    assert_eq!(record_value(&placeholders, &value, &ty), json, "the same secret has the same placeholder");
     let other = Value::bool(false).with_marks(Marks::SECRET);
-    assert_eq!(recorded(&placeholders, &other, &Type::Bool), json!(true), "two bools are told apart");
+    assert_eq!(record_value(&placeholders, &other, &Type::Bool), json!(true), "two bools are told apart");
 }
 
 #[test]

@@ -22,24 +22,24 @@ use crate::limits::MAX_DEPTH;
 #[must_use]
 pub fn to_json(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
     placeholders.classify_keys(value, ty);
-    masked(value, ty, placeholders)
+    write_masked(value, ty, placeholders)
 }
 
-fn masked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
-    let mut json = unmasked(value, ty, placeholders);
+fn write_masked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
+    let mut json = write_unmasked(value, ty, placeholders);
     if !value.marks().is_empty() {
         placeholders.replace(&mut json);
     }
     json
 }
 
-fn unmasked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
+fn write_unmasked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
     if let (Type::Dynamic, true) = (ty, value.is_known() && !value.is_null()) {
         let own = value.ty();
         let named: Json = serde_json::from_slice(&type_json::encode(&own)).unwrap_or(Json::Null);
-        return json!({"$type": named, "$value": unmasked(value, &own, placeholders)});
+        return json!({"$type": named, "$value": write_unmasked(value, &own, placeholders)});
     }
-    let part = |value: &Value, ty: Option<&Type>| masked(value, ty.unwrap_or(&Type::Dynamic), placeholders);
+    let part = |value: &Value, ty: Option<&Type>| write_masked(value, ty.unwrap_or(&Type::Dynamic), placeholders);
     match value.kind() {
         ValueKind::Null(_) => Json::Null,
         ValueKind::Unknown(_, None) => json!({"$unknown": true}),
@@ -58,12 +58,12 @@ fn unmasked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
             items.iter().enumerate().map(|(index, item)| part(item, types.get(index))).collect()
         }
         ValueKind::Map(_, entries) => {
-            Json::Object(entries.iter().map(|(key, value)| (guarded(key), part(value, ty.element()))).collect())
+            Json::Object(entries.iter().map(|(key, value)| (escape_key(key), part(value, ty.element()))).collect())
         }
         ValueKind::Object(entries) => {
             let types = ty.as_object();
             let entries = entries.iter().map(|(name, value)| {
-                (guarded(name), part(value, types.and_then(|object| object.attributes.get(name))))
+                (escape_key(name), part(value, types.and_then(|object| object.attributes.get(name))))
             });
             Json::Object(entries.collect())
         }
@@ -88,7 +88,7 @@ fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
         |name: &str, json: &Json, ty: &Type| read(json, ty, depth).map_err(|error| format!(".{name}: {error}"));
     match (ty, json) {
         (_, Json::Null) => Ok(Value::null(ty.clone())),
-        (_, Json::Object(members)) if members.contains_key("$unknown") => unknown(&members["$unknown"], ty),
+        (_, Json::Object(members)) if members.contains_key("$unknown") => read_unknown(&members["$unknown"], ty),
         (Type::Dynamic, Json::Object(members)) if members.contains_key("$type") => {
             let own = type_json::decode(members["$type"].to_string().as_bytes()).map_err(|error| error.to_string())?;
             read(members.get("$value").unwrap_or(&Json::Null), &own, depth)
@@ -100,7 +100,7 @@ fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
             Ok(Value::tuple(typed.collect::<Result<Vec<_>, _>>()?))
         }
         (Type::Map(element), Json::Object(members)) => {
-            let entry = |(key, json): (&String, &Json)| Ok((unguarded(key).to_owned(), inside(key, json, element)?));
+            let entry = |(key, json): (&String, &Json)| Ok((unescape_key(key).to_owned(), inside(key, json, element)?));
             Ok(Value::map((**element).clone(), members.iter().map(entry).collect::<Result<Vec<_>, String>>()?))
         }
         (Type::Object(object), Json::Object(members)) => object_value(members, object, inside),
@@ -117,22 +117,22 @@ fn object_value(
     inside: impl Fn(&str, &Json, &Type) -> Result<Value, String>,
 ) -> Result<Value, String> {
     let attribute = |(name, ty): (&Arc<str>, &Type)| {
-        let json = members.get(guarded(name).as_str()).unwrap_or(&Json::Null);
+        let json = members.get(escape_key(name).as_str()).unwrap_or(&Json::Null);
         Ok((Arc::clone(name), inside(name, json, ty)?))
     };
     Ok(Value::object(object.attributes.iter().map(attribute).collect::<Result<Vec<_>, String>>()?))
 }
 
-fn unknown(told: &Json, ty: &Type) -> Result<Value, String> {
+fn read_unknown(told: &Json, ty: &Type) -> Result<Value, String> {
     let Some(text) = told.as_str() else { return Ok(Value::unknown(ty.clone())) };
     let bytes = STANDARD.decode(text).map_err(|error| error.to_string())?;
     cty::msgpack::decode(&bytes, ty).map_err(|error| error.to_string())
 }
 
-fn guarded(name: &str) -> String {
+fn escape_key(name: &str) -> String {
     if name.starts_with('$') { format!("${name}") } else { name.to_owned() }
 }
 
-fn unguarded(name: &str) -> &str {
+fn unescape_key(name: &str) -> &str {
     if name.starts_with("$$") { &name[1..] } else { name }
 }

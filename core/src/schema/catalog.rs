@@ -71,7 +71,7 @@ impl SchemaCatalog {
         decoder: impl SchemaDecoder + 'static,
     ) -> Self {
         for kind in SchemaKind::ALL {
-            Arc::make_mut(&mut base.schema).of_kind_mut(kind).clear();
+            Arc::make_mut(&mut base.schema).schemas_mut(kind).clear();
         }
         let mut slots: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
         for (kind, name) in names {
@@ -169,7 +169,7 @@ impl SchemaCatalog {
         let (schema, warnings) = match lazy.complete.get() {
             Some(complete) => complete,
             None => {
-                let complete = lazy.added_to(ProviderSchema::clone(&response.schema))?;
+                let complete = lazy.decode_into(ProviderSchema::clone(&response.schema))?;
                 lazy.complete.get_or_init(|| complete)
             }
         };
@@ -184,13 +184,13 @@ impl SchemaCatalog {
 }
 
 impl LazyTypes {
-    fn added_to(&self, mut all: ProviderSchema) -> Result<(Arc<ProviderSchema>, Diagnostics), CatalogError> {
+    fn decode_into(&self, mut all: ProviderSchema) -> Result<(Arc<ProviderSchema>, Diagnostics), CatalogError> {
         let mut warnings = Diagnostics::new();
         for (&kind, slots) in &self.slots {
             for name in slots.keys() {
                 match self.decoder.decode(kind, name) {
                     Ok(schema) => {
-                        all.of_kind_mut(kind).insert(Arc::clone(name), schema);
+                        all.schemas_mut(kind).insert(Arc::clone(name), schema);
                     }
                     Err(CatalogError::Invalid(detail)) => {
                         warnings.push(Diagnostic::warning(CatalogError::INVALID_SUMMARY, detail));

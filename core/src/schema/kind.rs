@@ -55,7 +55,7 @@ impl ProviderSchema {
         }
     }
 
-    pub(super) fn of_kind_mut(&mut self, kind: SchemaKind) -> &mut BTreeMap<Arc<str>, Schema> {
+    pub(super) fn schemas_mut(&mut self, kind: SchemaKind) -> &mut BTreeMap<Arc<str>, Schema> {
         match kind {
             SchemaKind::Resource => &mut self.resources,
             SchemaKind::DataSource => &mut self.data_sources,

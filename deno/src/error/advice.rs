@@ -54,7 +54,7 @@ impl ScriptError {
                         .to_owned(),
                 )
             }
-            Kind::EndedAtStart { output, .. } | Kind::Ended { output, .. } if finds_disk_full(output) => Some(
+            Kind::EndedAtStart { output, .. } | Kind::Ended { output, .. } if is_disk_full(output) => Some(
                 "Deno's cache is out of disk space. Free up space or set DENO_DIR to a directory on another disk, \
                  then try again."
                     .to_owned(),
@@ -66,7 +66,7 @@ impl ScriptError {
                 setting::START
             )),
             Kind::NotConfigured { reason } => self
-                .of_configure(reason)
+                .configure_error(reason)
                 .advice()
                 .or_else(|| Some("Check the provider's `config` and `sensitive_config`.".to_owned())),
             Kind::NotServing { .. } => Some("Add a GET /health route that returns status 204.".to_owned()),
@@ -105,8 +105,8 @@ const PERMISSION_FLAGS: [&str; 2] = ["unexpected argument '--allow-", "unexpecte
 
 /// Whether Deno failed to cache a module because of a full disk, a quota or a file size limit, on Unix or Windows. Does
 /// not match the script's own write errors.
-fn finds_disk_full(output: &Output) -> bool {
-    const FULL: [&str; 4] = ["(os error 28)", "(os error 122)", "(os error 27)", "(os error 112)"];
+fn is_disk_full(output: &Output) -> bool {
+    const DISK_FULL_MESSAGES: [&str; 4] = ["(os error 28)", "(os error 122)", "(os error 27)", "(os error 112)"];
     let caching = output.stderr.iter().any(|line| line.contains("Failed caching"));
-    caching && output.stderr.iter().any(|line| FULL.iter().any(|words| line.contains(words)))
+    caching && output.stderr.iter().any(|line| DISK_FULL_MESSAGES.iter().any(|words| line.contains(words)))
 }

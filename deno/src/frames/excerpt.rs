@@ -4,28 +4,28 @@
 //! values. String boundaries are unreliable after the error, so the excerpt stops at the next quote. If the error
 //! directly follows a string, that string may contain an unescaped quote, so the excerpt stops at once.
 
-use super::text;
+use super::decode_lossy;
 
 /// The number of bytes shown on each side of the error.
-const AROUND: usize = 80;
+const CONTEXT_BYTES: usize = 80;
 /// Strings up to this length, including quotes, are shown. This covers `"2.0"` and request IDs.
-const SHORT_TEXT: usize = 5;
+const MAX_VISIBLE_STRING: usize = 5;
 /// Numbers of up to this length are shown.
-const SHORT_NUMBER: usize = 3;
+const MAX_VISIBLE_NUMBER: usize = 3;
 
 /// An excerpt of `line` around the error at offset `at`. Ellipses mark omissions.
-pub(super) fn around(line: &[u8], at: usize) -> String {
-    let (shown, at) = Shown::of(line, at);
-    window(&shown, at.saturating_sub(AROUND), at + AROUND)
+pub(super) fn around_error(line: &[u8], at: usize) -> String {
+    let (shown, at) = RedactedLine::render(line, at);
+    window(&shown, at.saturating_sub(CONTEXT_BYTES), at + CONTEXT_BYTES)
 }
 
 /// The beginning of a message that is JSON up to the index `at`.
-pub(super) fn beginning(head: &[u8], at: usize) -> String {
-    window(&Shown::of(head, at).0, 0, 2 * AROUND)
+pub(super) fn message_prefix(head: &[u8], at: usize) -> String {
+    window(&RedactedLine::render(head, at).0, 0, 2 * CONTEXT_BYTES)
 }
 
 /// The offset after the string that begins at `start`, or the end of the line if it is unterminated.
-pub(super) fn end_of_text(line: &[u8], start: usize) -> usize {
+pub(super) fn end_of_string(line: &[u8], start: usize) -> usize {
     let mut escaped = false;
     let close = line[start + 1..].iter().position(|byte| {
         let closes = *byte == b'"' && !escaped;
@@ -45,46 +45,46 @@ fn window(shown: &str, start: usize, end: usize) -> String {
 
 /// The redacted form of a line.
 #[derive(Default)]
-struct Shown {
+struct RedactedLine {
     kept: String,
     /// Whether the last token is a string.
     after_text: bool,
 }
 
-impl Shown {
+impl RedactedLine {
     /// Returns the redacted line and the offset in it that corresponds to `at`.
-    fn of(line: &[u8], at: usize) -> (String, usize) {
+    fn render(line: &[u8], at: usize) -> (String, usize) {
         let at = at.min(line.len());
         let mut shown = Self::default();
         let mut index = 0;
         while index < at {
             let before = shown.kept.len();
-            index = shown.sound(line, index, at);
+            index = shown.push_token(line, index, at);
             if index > at {
                 // The error is in this token.
                 if !shown.after_text {
-                    shown.in_doubt(line, index);
+                    shown.push_after_error(line, index);
                 }
                 return (shown.kept, before);
             }
         }
         let shown_at = shown.kept.len();
-        shown.in_doubt(line, at);
+        shown.push_after_error(line, at);
         (shown.kept, shown_at)
     }
 
     /// Appends the token at `index`, which starts before the error, and returns the next offset.
-    fn sound(&mut self, line: &[u8], index: usize, at: usize) -> usize {
+    fn push_token(&mut self, line: &[u8], index: usize, at: usize) -> usize {
         if line[index] != b'"' {
             let next = end_of_word(line, index);
-            self.word(&line[index..next]);
+            self.push_word(&line[index..next]);
             return next;
         }
-        let next = end_of_text(line, index);
+        let next = end_of_string(line, index);
         let is_whole = next <= at && next > index + 1 && line[next - 1] == b'"';
         let is_name = is_whole && line[next..at].trim_ascii_start().first() == Some(&b':');
-        match (is_whole, is_name || next - index <= SHORT_TEXT) {
-            (true, true) => self.kept.push_str(&text(&line[index..next])),
+        match (is_whole, is_name || next - index <= MAX_VISIBLE_STRING) {
+            (true, true) => self.kept.push_str(&decode_lossy(&line[index..next])),
             (true, false) => self.kept.push_str("\"…\""),
             (false, _) => self.kept.push_str("\"…"),
         }
@@ -93,7 +93,7 @@ impl Shown {
     }
 
     /// Appends input after the error, as long as it cannot be part of a string.
-    fn in_doubt(&mut self, line: &[u8], at: usize) {
+    fn push_after_error(&mut self, line: &[u8], at: usize) {
         if self.after_text && at < line.len() {
             return self.kept.push('…');
         }
@@ -106,14 +106,14 @@ impl Shown {
                 _ => {}
             }
             let next = end_of_word(line, index);
-            self.word(&line[index..next]);
+            self.push_word(&line[index..next]);
             index = next;
         }
     }
 
-    fn word(&mut self, word: &[u8]) {
+    fn push_word(&mut self, word: &[u8]) {
         let is_number = word.first().is_some_and(|byte| byte.is_ascii_digit() || *byte == b'-');
-        if is_number && word.len() > SHORT_NUMBER {
+        if is_number && word.len() > MAX_VISIBLE_NUMBER {
             self.kept.push('…');
         } else {
             self.kept.push_str(&String::from_utf8_lossy(word));

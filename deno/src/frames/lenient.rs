@@ -4,13 +4,13 @@ use serde_json::Value;
 
 /// The maximum nesting depth. It exceeds that of any storable value, so conversion can report which value is too deep,
 /// but is low enough for safe recursion.
-const DEEPEST: usize = 192;
+const MAX_DEPTH: usize = 192;
 
 /// Parses one value. A lone surrogate (`"\ud800"`, which `JSON.stringify` emits for a split character) becomes U+FFFD, as
-/// in the hosts' parsers. Values nested deeper than [`DEEPEST`] become null.
+/// in the hosts' parsers. Values nested deeper than [`MAX_DEPTH`] become null.
 pub(super) fn parse(bytes: &[u8]) -> Result<Value, serde_json::Error> {
     serde_json::from_slice(bytes).or_else(|error| {
-        let mended = mend(bytes);
+        let mended = repair_json(bytes);
         let mut deserializer = serde_json::Deserializer::from_slice(&mended);
         deserializer.disable_recursion_limit();
         // Report the first error, whose position refers to the original input.
@@ -18,16 +18,16 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Value, serde_json::Error> {
     })
 }
 
-fn mend(bytes: &[u8]) -> Vec<u8> {
+fn repair_json(bytes: &[u8]) -> Vec<u8> {
     let mut mended = Vec::with_capacity(bytes.len());
     let (mut depth, mut in_text, mut index) = (0_usize, false, 0);
     while let Some(&byte) = bytes.get(index) {
-        let kept = depth <= DEEPEST;
+        let kept = depth <= MAX_DEPTH;
         let mut next = index + 1;
         match byte {
             b'"' => in_text = !in_text,
             b'\\' if in_text => {
-                let (length, is_lone) = escape(&bytes[index..]);
+                let (length, is_lone) = scan_escape(&bytes[index..]);
                 next = index + length;
                 if is_lone && kept {
                     mended.extend_from_slice(br"\ufffd");
@@ -37,14 +37,14 @@ fn mend(bytes: &[u8]) -> Vec<u8> {
             }
             b'{' | b'[' if !in_text => {
                 depth += 1;
-                if depth == DEEPEST + 1 {
+                if depth == MAX_DEPTH + 1 {
                     mended.extend_from_slice(b"null");
                 }
             }
             b'}' | b']' if !in_text => depth = depth.saturating_sub(1),
             _ => {}
         }
-        if kept && depth <= DEEPEST {
+        if kept && depth <= MAX_DEPTH {
             mended.extend_from_slice(&bytes[index..next.min(bytes.len())]);
         }
         index = next;
@@ -53,8 +53,8 @@ fn mend(bytes: &[u8]) -> Vec<u8> {
 }
 
 /// Returns the length of the leading escape or surrogate pair, and whether it is a lone surrogate.
-fn escape(bytes: &[u8]) -> (usize, bool) {
-    match (unit(bytes), unit(bytes.get(6..).unwrap_or_default())) {
+fn scan_escape(bytes: &[u8]) -> (usize, bool) {
+    match (parse_utf16_unit(bytes), parse_utf16_unit(bytes.get(6..).unwrap_or_default())) {
         (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => (12, false),
         (Some(0xD800..=0xDFFF), _) => (6, true),
         _ => (2, false),
@@ -62,7 +62,7 @@ fn escape(bytes: &[u8]) -> (usize, bool) {
 }
 
 /// The UTF-16 unit that `\uXXXX` at the start of `bytes` stands for.
-fn unit(bytes: &[u8]) -> Option<u16> {
+fn parse_utf16_unit(bytes: &[u8]) -> Option<u16> {
     let digits = bytes.strip_prefix(br"\u")?.get(..4)?;
     u16::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok()
 }
@@ -93,9 +93,9 @@ mod tests {
         };
         let value = parse(nested(150).as_bytes()).unwrap();
         assert_eq!((depth(&value["deep"]), &value["after"]), ((150, json!(1)), &json!(["]"])));
-        for deeper in [DEEPEST, 100_000] {
+        for deeper in [MAX_DEPTH, 100_000] {
             let value = parse(nested(deeper).as_bytes()).unwrap();
-            assert_eq!((depth(&value["deep"]), &value["after"]), ((DEEPEST - 1, Value::Null), &json!(["]"])));
+            assert_eq!((depth(&value["deep"]), &value["after"]), ((MAX_DEPTH - 1, Value::Null), &json!(["]"])));
         }
     }
 

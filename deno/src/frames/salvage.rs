@@ -1,6 +1,6 @@
 //! Recovers the object ID from a truncated or malformed response.
 
-use super::excerpt::end_of_text;
+use super::excerpt::end_of_string;
 use crate::object_id;
 
 const ID_PATH: [&[u8]; 2] = [br#""result""#, br#""id""#];
@@ -14,7 +14,7 @@ pub(crate) fn object_id(head: &[u8]) -> Option<String> {
         let mut next = index + 1;
         match byte {
             b'"' => {
-                next = end_of_text(head, index);
+                next = end_of_string(head, index);
                 let token = &head[index..next];
                 match head[next..].trim_ascii_start().first() {
                     Some(b':') => *names.last_mut()? = token,

@@ -2,9 +2,9 @@ use super::*;
 use serde_json::json;
 
 /// The frames of `output`, which must not depend on how the pipe cuts it.
-fn frames(output: &str) -> Vec<Frame> {
+fn decode_frames(output: &str) -> Vec<Frame> {
     let read = |size: usize| {
-        let mut framer = Framer::new(1 << 20).awaiting(|value| value["id"] == 1);
+        let mut framer = Framer::new(1 << 20).with_response_predicate(|value| value["id"] == 1);
         let mut frames: Vec<Frame> = output.as_bytes().chunks(size).flat_map(|piece| framer.push(piece)).collect();
         frames.extend(framer.finish());
         frames
@@ -20,9 +20,9 @@ fn stray(text: &str) -> Frame {
     Frame::Stray(text.into())
 }
 
-fn broken(frame: &Frame) -> (&str, &str) {
+fn expect_malformed(frame: &Frame) -> (&str, &str) {
     match frame {
-        Frame::Broken { line, reason, .. } => (line, reason),
+        Frame::Malformed { line, reason, .. } => (line, reason),
         other => panic!("not broken: {other:?}"),
     }
 }
@@ -37,12 +37,12 @@ fn splits_values_regardless_of_line_breaks() {
         json!({"id": 4, "result": {"a": [1, serde_json::from_str::<Value>("-2.5e3").unwrap(), true, null, "}\""]}}),
         json!([{"id": 5}]),
     ];
-    assert_eq!(frames(output), values.map(Frame::Value));
+    assert_eq!(decode_frames(output), values.map(Frame::Value));
 }
 
 #[test]
 fn numbers_stay_exact() {
-    let value = frames("{\"n\":0.1000000000000000055511151231257827,\"m\":123456789012345678901234567890}\n");
+    let value = decode_frames("{\"n\":0.1000000000000000055511151231257827,\"m\":123456789012345678901234567890}\n");
     let Frame::Value(value) = &value[0] else { panic!() };
     assert_eq!(value["n"].to_string(), "0.1000000000000000055511151231257827");
     assert_eq!(value["m"].to_string(), "123456789012345678901234567890");
@@ -52,7 +52,7 @@ fn numbers_stay_exact() {
 fn separates_stray_lines_from_messages() {
     let output = "hello\n[INFO] starting\n{\"id\":1}\nbetween {\n{\"id\":2} behind\nend";
     assert_eq!(
-        frames(output),
+        decode_frames(output),
         [
             stray("hello"),
             stray("[INFO] starting"),
@@ -67,11 +67,11 @@ fn separates_stray_lines_from_messages() {
 
 #[test]
 fn printed_objects_are_stray() {
-    assert_eq!(frames("{ a: 1 }\n{\"id\":1}\n"), [stray("{ a: 1 }"), Frame::Value(json!({"id": 1}))]);
+    assert_eq!(decode_frames("{ a: 1 }\n{\"id\":1}\n"), [stray("{ a: 1 }"), Frame::Value(json!({"id": 1}))]);
     // Stray output must not swallow the next response.
-    assert_eq!(frames("{\n{\"id\":1}\n"), [stray("{"), Frame::Value(json!({"id": 1}))]);
+    assert_eq!(decode_frames("{\n{\"id\":1}\n"), [stray("{"), Frame::Value(json!({"id": 1}))]);
     assert_eq!(
-        frames("{\n  a: {\n    b: 1\n  }\n}\n{\"id\":1}\n"),
+        decode_frames("{\n  a: {\n    b: 1\n  }\n}\n{\"id\":1}\n"),
         [stray("{"), stray("a: {"), stray("b: 1"), stray("}"), stray("}"), Frame::Value(json!({"id": 1}))]
     );
 }
@@ -79,7 +79,7 @@ fn printed_objects_are_stray() {
 #[test]
 fn finds_response_after_unterminated_text() {
     let answer = json!({"jsonrpc": "2.0", "id": 1, "result": {"a": "b"}});
-    assert_eq!(frames(&format!("Loading... {answer}\n")), [stray("Loading..."), Frame::Value(answer)]);
+    assert_eq!(decode_frames(&format!("Loading... {answer}\n")), [stray("Loading..."), Frame::Value(answer)]);
 }
 
 #[test]
@@ -87,45 +87,49 @@ fn recovers_response_after_unclosed_value() {
     let answer = r#"{"jsonrpc":"2.0","id":1,"result":{"id":"x"}}"#;
     let value = || Frame::Value(serde_json::from_str(answer).unwrap());
     for before in ["{\"a\":", "[", "{\"jsonrpc\":\"2.0\"", "{\"id\":7,\"result\":{", "[1,"] {
-        assert_eq!(frames(&format!("{before}\n{answer}\n")), [stray(before), value()], "{before}");
-        assert_eq!(frames(&format!("{before}\n{answer}")), [stray(before), value()], "{before}, at the end");
-        assert_eq!(frames(&format!("{before}{answer}\n")), [stray(before), value()], "{before}, on the same line");
+        assert_eq!(decode_frames(&format!("{before}\n{answer}\n")), [stray(before), value()], "{before}");
+        assert_eq!(decode_frames(&format!("{before}\n{answer}")), [stray(before), value()], "{before}, at the end");
+        assert_eq!(
+            decode_frames(&format!("{before}{answer}\n")),
+            [stray(before), value()],
+            "{before}, on the same line"
+        );
     }
     let pretty = format!("{{\n  \"a\": [\n{answer}\r\nafter\n");
-    assert_eq!(frames(&pretty), [stray("{"), stray("  \"a\": ["), value(), stray("after")]);
+    assert_eq!(decode_frames(&pretty), [stray("{"), stray("  \"a\": ["), value(), stray("after")]);
     // A response that is not awaited may be part of a value.
     let part = "[{\"id\":1},\n{\"jsonrpc\":\"2.0\",\"id\":2}\n]";
-    assert_eq!(frames(part), [Frame::Value(serde_json::from_str(part).unwrap())]);
+    assert_eq!(decode_frames(part), [Frame::Value(serde_json::from_str(part).unwrap())]);
 }
 
 #[test]
 fn reports_stray_line_inside_response() {
-    let frames = frames("{\n  \"jsonrpc\": \"2.0\",\nDEBUG: here\n  \"id\": 1}\n{\"id\":2}\n");
-    assert_eq!(broken(&frames[0]), ("DEBUG: here", "key must be a string"));
+    let frames = decode_frames("{\n  \"jsonrpc\": \"2.0\",\nDEBUG: here\n  \"id\": 1}\n{\"id\":2}\n");
+    assert_eq!(expect_malformed(&frames[0]), ("DEBUG: here", "key must be a string"));
     assert_eq!(frames.last(), Some(&Frame::Value(json!({"id": 2}))));
 }
 
 #[test]
 fn reports_malformed_responses() {
     let line = "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{undefined}}";
-    assert_eq!(broken(&frames(&format!("{line}\n"))[0]), (line, "key must be a string"));
+    assert_eq!(expect_malformed(&decode_frames(&format!("{line}\n"))[0]), (line, "key must be a string"));
     let line = "{\"id\":1,\"result\":01}";
-    assert_eq!(broken(&frames(&format!("{line}\n"))[0]), (line, "invalid number"));
+    assert_eq!(expect_malformed(&decode_frames(&format!("{line}\n"))[0]), (line, "invalid number"));
     let line = "{\"id\":1,\"result\":\"two\nlines\"}";
-    assert_eq!(broken(&frames(&format!("{line}\n"))[0]).0, "{\"id\":1,\"result\":\"…");
+    assert_eq!(expect_malformed(&decode_frames(&format!("{line}\n"))[0]).0, "{\"id\":1,\"result\":\"…");
     let line = "{\"id\":1,\"result\":{\"a\":";
-    assert_eq!(broken(&frames(line)[0]), (line, "unexpected end of input"));
+    assert_eq!(expect_malformed(&decode_frames(line)[0]), (line, "unexpected end of input"));
     let line = format!("{{\"id\":1,\"result\":[{}1,]}}", "1,".repeat(5000));
-    let frames = frames(&line);
-    assert_eq!(broken(&frames[0]).0, format!("…{}1,]}}", "1,".repeat(39)));
+    let frames = decode_frames(&line);
+    assert_eq!(expect_malformed(&frames[0]).0, format!("…{}1,]}}", "1,".repeat(39)));
 }
 
 #[test]
 fn redacts_values_in_malformed_response() {
     let line = r#"{"jsonrpc":"2.0","id":"1","result":{"key": "very \"secret\"","other":"hidden",oops} "more" "#;
-    let frames = frames(line);
+    let frames = decode_frames(line);
     let shown = r#"{"jsonrpc":"2.0","id":"1","result":{"key": "…","other":"…",oops} "…"#;
-    assert_eq!(broken(&frames[0]).0, shown);
+    assert_eq!(expect_malformed(&frames[0]).0, shown);
     for (line, shown) in [
         // An unescaped quote ends the string early and inverts all later string boundaries.
         (r#"{"id":1,"result":{"t":"some "quoted" text","x":1,"key":"SECRET"}}"#, r#"{"id":1,"result":{"t":"…"…"#),
@@ -140,11 +144,11 @@ fn redacts_values_in_malformed_response() {
         ("{\"id\":1,\"result\":\"SEC\tRET\"}", r#"{"id":1,"result":"…"#),
         (r#"{"id":1,"result":{can't: 'SECRET'}}"#, r#"{"id":1,"result":{can't: '…"#),
     ] {
-        assert_eq!(broken(&self::frames(&format!("{line}\n"))[0]).0, shown);
+        assert_eq!(expect_malformed(&self::decode_frames(&format!("{line}\n"))[0]).0, shown);
     }
     let mut framer = Framer::new(1 << 20);
     framer.push(br#"{"id":1,"result":{"password":"hunter2"#);
-    assert_eq!(framer.unfinished().unwrap(), r#"{"id":1,"result":{"password":"…"#);
+    assert_eq!(framer.partial_excerpt().unwrap(), r#"{"id":1,"result":{"password":"…"#);
 }
 
 #[test]
@@ -158,8 +162,8 @@ fn excessive_nesting_preserves_surrounding_values() {
 
 #[test]
 fn recovers_id_from_malformed_response() {
-    let object = |output: &str| match frames(output).swap_remove(0) {
-        Frame::Broken { object, .. } => object,
+    let object = |output: &str| match decode_frames(output).swap_remove(0) {
+        Frame::Malformed { object, .. } => object,
         other => panic!("{other:?}"),
     };
     let found = Some("x".to_owned());
@@ -168,22 +172,22 @@ fn recovers_id_from_malformed_response() {
     assert_eq!(object("{\"id\":1,\"result\":{\"state\":01,\"id\":\"x\"}}\n"), None);
     let mut framer = Framer::new(1000);
     framer.push(b"{\"id\":1,\"result\":{\"id\":\"x\",\"state\":[");
-    assert_eq!(framer.unfinished_object(), found);
+    assert_eq!(framer.partial_object_id(), found);
     assert_eq!(framer.push("1,".repeat(1000).as_bytes()), [Frame::TooLarge { object: found }]);
 }
 
 #[test]
 fn chunks_long_stray_lines() {
     let mut framer = Framer::new(1 << 20);
-    let output = format!("{}{}\n", "x".repeat(2 * STRAY_PIECE), json!({"jsonrpc": "2.0", "id": 1}));
+    let output = format!("{}{}\n", "x".repeat(2 * STRAY_CHUNK_SIZE), json!({"jsonrpc": "2.0", "id": 1}));
     let mut frames = Vec::new();
     for piece in output.as_bytes().chunks(1000) {
         frames.extend(framer.push(piece));
-        assert!(framer.buffer.len() <= STRAY_PIECE + 2000);
+        assert!(framer.buffer.len() <= STRAY_CHUNK_SIZE + 2000);
     }
     assert_eq!(frames.pop(), Some(Frame::Value(json!({"jsonrpc": "2.0", "id": 1}))));
     let length: usize = frames.iter().map(|frame| if let Frame::Stray(text) = frame { text.len() } else { 0 }).sum();
-    assert_eq!(length, 2 * STRAY_PIECE);
+    assert_eq!(length, 2 * STRAY_CHUNK_SIZE);
 }
 
 #[test]
@@ -208,10 +212,10 @@ fn arbitrary_bytes_never_panic() {
         (seed >> 16) as usize
     };
     for _ in 0..20_000 {
-        let mut framer = Framer::new(64).awaiting(|_| true);
+        let mut framer = Framer::new(64).with_response_predicate(|_| true);
         for _ in 0..next() % 30 {
             framer.push(pieces[next() % pieces.len()]);
-            framer.unfinished();
+            framer.partial_excerpt();
         }
         framer.finish();
     }

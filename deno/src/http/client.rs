@@ -96,7 +96,7 @@ impl Endpoint {
         match response.status() {
             StatusCode::OK | StatusCode::NO_CONTENT => {
                 // The body is optional, so invalid JSON is ignored.
-                let text = self.text(response, longest).await?;
+                let text = self.read_text(response, longest).await?;
                 Ok(Health::Ready(serde_json::from_str(&text).unwrap_or_default()))
             }
             other => Ok(Health::Status(other.as_u16())),
@@ -116,34 +116,34 @@ impl Endpoint {
         let response = self.send(post.body(request.body.to_string())).await?;
         let status = response.status().as_u16();
         if !response.status().is_success() {
-            let body = self.text(response, longest).await?;
-            return Err(ScriptErrorKind::refused(request.error(status, &body, &options.secrets)));
+            let body = self.read_text(response, longest).await?;
+            return Err(ScriptErrorKind::from_rpc_error(request.convert_error(status, &body, &options.secrets)));
         }
         if request.is_streamed() {
-            self.stream(response, options, longest).await?;
-            return Ok(request.result(status, Value::Null));
+            self.stream_progress(response, options, longest).await?;
+            return Ok(request.convert_result(status, Value::Null));
         }
-        let text = self.text(response, longest).await?;
+        let text = self.read_text(response, longest).await?;
         let body = match text.trim() {
             "" => Value::Null,
-            text => serde_json::from_str(text).map_err(|error| broken(text, &error))?,
+            text => serde_json::from_str(text).map_err(|error| malformed_response(text, &error))?,
         };
-        Ok(request.result(status, body))
+        Ok(request.convert_result(status, body))
     }
 
-    async fn text(&self, mut response: Response, longest: usize) -> Result<String, ScriptErrorKind> {
+    async fn read_text(&self, mut response: Response, longest: usize) -> Result<String, ScriptErrorKind> {
         let mut bytes = Vec::new();
         while let Some(chunk) = response.chunk().await.map_err(|error| self.unreachable(causes(&error)))? {
             bytes.extend_from_slice(&chunk);
             if bytes.len() > longest {
-                return Err(ScriptErrorKind::TooLarge { limit: longest, object: object(&bytes) });
+                return Err(ScriptErrorKind::TooLarge { limit: longest, object: recover_object_id(&bytes) });
             }
         }
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
     /// Forwards progress lines as they arrive.
-    async fn stream(
+    async fn stream_progress(
         &self,
         mut response: Response,
         options: &CallOptions,
@@ -157,28 +157,28 @@ impl Endpoint {
                     return Err(ScriptErrorKind::TooLarge { limit: longest, object: None });
                 }
                 if part.ends_with(b"\n") {
-                    report(&line, options)?;
+                    report_progress(&line, options)?;
                     line.clear();
                 }
             }
         }
-        report(&line, options)
+        report_progress(&line, options)
     }
 }
 
 /// The number of leading bytes to search for an ID.
-const HEAD: usize = 4 << 10;
+const ID_SEARCH_BYTES: usize = 4 << 10;
 
-fn report(line: &[u8], options: &CallOptions) -> Result<(), ScriptErrorKind> {
+fn report_progress(line: &[u8], options: &CallOptions) -> Result<(), ScriptErrorKind> {
     let text = String::from_utf8_lossy(line);
     if text.trim().is_empty() {
         return Ok(());
     }
-    let event: Value = serde_json::from_str(&text).map_err(|error| broken(&text, &error))?;
+    let event: Value = serde_json::from_str(&text).map_err(|error| malformed_response(&text, &error))?;
     // The status is already sent, so an action reports failure in the stream.
     if let Some(error) = event.get("error") {
         let message = error.as_str().map_or_else(|| error.to_string(), str::to_owned);
-        return Err(ScriptErrorKind::refused(RpcError { code: 500, message, data: None, object: None }));
+        return Err(ScriptErrorKind::from_rpc_error(RpcError { code: 500, message, data: None, object: None }));
     }
     let message = match event.get("message") {
         Some(Value::String(message)) => message.clone(),
@@ -191,13 +191,13 @@ fn report(line: &[u8], options: &CallOptions) -> Result<(), ScriptErrorKind> {
     Ok(())
 }
 
-fn broken(text: &str, error: &serde_json::Error) -> ScriptErrorKind {
-    let (line, reason) = frames::damage(text.as_bytes(), error);
-    ScriptErrorKind::BrokenAnswer { line, reason, object: object(text.as_bytes()) }
+fn malformed_response(text: &str, error: &serde_json::Error) -> ScriptErrorKind {
+    let (line, reason) = frames::describe_syntax_error(text.as_bytes(), error);
+    ScriptErrorKind::BrokenAnswer { line, reason, object: recover_object_id(text.as_bytes()) }
 }
 
 /// Recovers the ID of a created object from a truncated or malformed response.
-fn object(body: &[u8]) -> Option<Box<str>> {
-    let result = [br#"{"result":"#, &body[..body.len().min(HEAD)]].concat();
+fn recover_object_id(body: &[u8]) -> Option<Box<str>> {
+    let result = [br#"{"result":"#, &body[..body.len().min(ID_SEARCH_BYTES)]].concat();
     frames::object_id(&result).map(Into::into)
 }

@@ -10,16 +10,16 @@ pub(super) struct Request {
     /// Relative to the script's URL, without a leading slash.
     pub(super) path: String,
     pub(super) body: Value,
-    kind: Kind,
+    kind: ResponseKind,
 }
 
 /// Determines how the response is interpreted.
 #[derive(Debug, Clone, PartialEq)]
-enum Kind {
+enum ResponseKind {
     /// Its body is the result.
     Plain,
     /// The body is the result of a data source.
-    Lookup,
+    DataSource,
     /// The body is ignored.
     Done {
         optional: bool,
@@ -40,7 +40,7 @@ enum Kind {
 }
 
 /// Fields that the original contract lacks. They are omitted when null.
-const NEWER: [&str; 6] =
+const EXTENSION_FIELDS: [&str; 6] =
     ["writeOnlyProps", "nextWriteOnlyProps", "sensitiveState", "currentSensitiveState", "unknownPaths", "config"];
 
 impl Request {
@@ -54,61 +54,65 @@ impl Request {
         }
         // A script that requests the configuration expects both fields.
         let is_older = method != "configure";
-        members.retain(|name, value| !(value.is_null() && is_older && NEWER.contains(&name.as_str())));
+        members.retain(|name, value| !(value.is_null() && is_older && EXTENSION_FIELDS.contains(&name.as_str())));
         let private = members.get("privateData").cloned().unwrap_or_default();
         let (path, body, kind) = match method {
             // Resources have an ID, and data sources do not.
             "read" if members.contains_key("id") => {
                 members.retain(|name, _| matches!(name.as_str(), "id" | "props"));
-                ("read", Value::Object(members), Kind::Plain)
+                ("read", Value::Object(members), ResponseKind::Plain)
             }
-            "read" => ("read", Value::Object(members), Kind::Lookup),
+            "read" => ("read", Value::Object(members), ResponseKind::DataSource),
             "update" => {
                 let given = |name: &str| params.get(name).cloned().unwrap_or_default();
-                let kind = Kind::Update { state: given("currentState"), sensitive: given("currentSensitiveState") };
+                let kind =
+                    ResponseKind::Update { state: given("currentState"), sensitive: given("currentSensitiveState") };
                 ("update", Value::Object(members), kind)
             }
-            "delete" => ("delete", Value::Object(members), Kind::Done { optional: false }),
-            "modifyPlan" => ("modify-plan", Value::Object(modify_plan(members)), Kind::ModifyPlan),
-            "migrateState" => ("migrate-state", Value::Object(members), Kind::MigrateState),
-            "open" => ("open", Value::Object(members), Kind::Lease { optional: false }),
-            "renew" => ("renew", private, Kind::Lease { optional: true }),
-            "close" => ("close", private, Kind::Done { optional: true }),
-            "invoke" => ("invoke", Value::Object(members), Kind::Invoke),
-            other => return Self { path: kebab_case(other), body: Value::Object(members), kind: Kind::Plain },
+            "delete" => ("delete", Value::Object(members), ResponseKind::Done { optional: false }),
+            "modifyPlan" => ("modify-plan", Value::Object(modify_plan_body(members)), ResponseKind::ModifyPlan),
+            "migrateState" => ("migrate-state", Value::Object(members), ResponseKind::MigrateState),
+            "open" => ("open", Value::Object(members), ResponseKind::Lease { optional: false }),
+            "renew" => ("renew", private, ResponseKind::Lease { optional: true }),
+            "close" => ("close", private, ResponseKind::Done { optional: true }),
+            "invoke" => ("invoke", Value::Object(members), ResponseKind::Invoke),
+            other => return Self { path: kebab_case(other), body: Value::Object(members), kind: ResponseKind::Plain },
         };
         Self { path: path.to_owned(), body, kind }
     }
 
     /// Whether the response is a stream of progress lines.
     pub(super) fn is_streamed(&self) -> bool {
-        self.kind == Kind::Invoke
+        self.kind == ResponseKind::Invoke
     }
 
     fn is_optional(&self) -> bool {
         matches!(
             self.kind,
-            Kind::ModifyPlan | Kind::MigrateState | Kind::Lease { optional: true } | Kind::Done { optional: true }
+            ResponseKind::ModifyPlan
+                | ResponseKind::MigrateState
+                | ResponseKind::Lease { optional: true }
+                | ResponseKind::Done { optional: true }
         )
     }
 
     /// Converts a successful response. `body` is null if it was empty.
-    pub(super) fn result(&self, status: u16, body: Value) -> Value {
+    pub(super) fn convert_result(&self, status: u16, body: Value) -> Value {
         match &self.kind {
-            Kind::Plain | Kind::MigrateState => body,
-            Kind::Lookup => json!({ "result": body }),
-            Kind::Done { .. } | Kind::Invoke => json!({ "done": true }),
-            Kind::Update { state, sensitive } if status == NO_CONTENT => {
+            ResponseKind::Plain | ResponseKind::MigrateState => body,
+            ResponseKind::DataSource => json!({ "result": body }),
+            ResponseKind::Done { .. } | ResponseKind::Invoke => json!({ "done": true }),
+            ResponseKind::Update { state, sensitive } if status == NO_CONTENT => {
                 json!({ "state": state, "sensitiveState": sensitive })
             }
-            Kind::Update { .. } => body,
-            Kind::ModifyPlan => with_prop_paths(body),
-            Kind::Lease { .. } => with_private_data(body),
+            ResponseKind::Update { .. } => body,
+            ResponseKind::ModifyPlan => with_prop_paths(body),
+            ResponseKind::Lease { .. } => with_private_data(body),
         }
     }
 
     /// Converts an error response.
-    pub(super) fn error(&self, status: u16, body: &str, secrets: &Secrets) -> RpcError {
+    pub(super) fn convert_error(&self, status: u16, body: &str, secrets: &Secrets) -> RpcError {
         if status == NOT_FOUND && self.is_optional() {
             let message = format!("route /{} not found", self.path);
             return RpcError { code: METHOD_NOT_FOUND, message, data: None, object: None };
@@ -118,10 +122,10 @@ impl Request {
             Some(Value::String(text)) => text.clone(),
             Some(Value::Null) => String::new(),
             Some(other) => other.to_string(),
-            None => secrets.mask(body).trim().chars().take(LONGEST_BODY).collect(),
+            None => secrets.mask(body).trim().chars().take(MAX_ERROR_BODY_CHARS).collect(),
         };
         let mut message = if said.is_empty() { format!("/{} returned status {status}", self.path) } else { said };
-        if status == UNPROCESSABLE && matches!(self.kind, Kind::Update { .. }) {
+        if status == UNPROCESSABLE && matches!(self.kind, ResponseKind::Update { .. }) {
             message.push_str(
                 "\nThe resource cannot be updated in place. To plan a replacement, return `requiresReplacement: \
                  true` from \"/modify-plan\".",
@@ -135,10 +139,10 @@ const NO_CONTENT: u16 = 204;
 const NOT_FOUND: u16 = 404;
 const UNPROCESSABLE: u16 = 422;
 /// The maximum number of characters shown from a non-JSON error body.
-const LONGEST_BODY: usize = 2000;
+const MAX_ERROR_BODY_CHARS: usize = 2000;
 
 /// Sends `""` as the ID on create, and omits other null fields.
-fn modify_plan(members: Map<String, Value>) -> Map<String, Value> {
+fn modify_plan_body(members: Map<String, Value>) -> Map<String, Value> {
     // The state is sent whenever the props are, null or not.
     let has_current = members.get("currentProps").is_some_and(|props| !props.is_null());
     let kept = members.into_iter().filter_map(|(name, value)| match (name.as_str(), &value) {

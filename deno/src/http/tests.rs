@@ -4,7 +4,7 @@ use super::contract::Request;
 use super::{Remote, RemoteError, Transport};
 use crate::error::ScriptError;
 use crate::tests::server::{Reply, Server};
-use crate::tests::{Bench, deno};
+use crate::tests::{PoolFixture, deno};
 use crate::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptSpec};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::{Watcher, WatcherProgram};
@@ -12,14 +12,14 @@ use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-struct Served {
-    bench: Bench,
+struct HttpFixture {
+    bench: PoolFixture,
     spec: ScriptSpec,
 }
 
-impl Served {
+impl HttpFixture {
     fn new() -> Self {
-        let bench = Bench::new(Limits { call: Some(Duration::from_secs(60)), ..Limits::default() });
+        let bench = PoolFixture::new(Limits { call: Some(Duration::from_secs(60)), ..Limits::default() });
         let spec = bench.raw_script(include_str!("../tests/testdata/served.ts"));
         Self { bench, spec }
     }
@@ -29,7 +29,7 @@ impl Served {
     }
 
     /// The requests received since the last call.
-    async fn asked(&self) -> Vec<String> {
+    async fn take_requests(&self) -> Vec<String> {
         let answer = self.call("asked", json!({})).await.unwrap();
         answer["result"].as_array().unwrap().iter().map(|line| line.as_str().unwrap().to_owned()).collect()
     }
@@ -37,7 +37,7 @@ impl Served {
 
 #[tokio::test]
 async fn supports_all_lifecycle_methods() {
-    let served = Served::new();
+    let served = HttpFixture::new();
     let nulls = json!({ "id": "k", "nextProps": { "key": "k" }, "currentProps": { "key": "k" },
         "currentState": { "made": true }, "currentSensitiveState": null });
     let mut answers = vec![
@@ -66,7 +66,7 @@ async fn supports_all_lifecycle_methods() {
     {"result":{"token":"t"},"renewAt":5,"privateData":{"lease":1}}
     {"done":true}
     "#);
-    insta::assert_snapshot!(served.asked().await.join("\n"), @r#"
+    insta::assert_snapshot!(served.take_requests().await.join("\n"), @r#"
     POST /create {"props":{"key":"k"}}
     POST /read {"id":"k","props":null}
     POST /update {"id":"k","nextProps":{"key":"k"},"currentProps":{"key":"k"},"currentState":{"made":true}}
@@ -80,7 +80,7 @@ async fn supports_all_lifecycle_methods() {
 
 #[tokio::test]
 async fn one_process_serves_all_calls() {
-    let served = Served::new();
+    let served = HttpFixture::new();
     let first = served.call("pid", json!({})).await.unwrap();
     assert_eq!((first["main"].clone(), served.call("pid", json!({})).await.unwrap()), (json!(true), first.clone()));
     // The `deno run` process that detected the transport is gone.
@@ -113,7 +113,7 @@ async fn sends_requested_configuration_first() {
             }} }};"
         )
     };
-    let mut served = Served::new();
+    let mut served = HttpFixture::new();
     served.bench.pool = Pool::new(PoolOptions {
         log: served.bench.log.clone(),
         watcher: Watcher::new(WatcherProgram::None),
@@ -138,7 +138,7 @@ async fn sends_requested_configuration_first() {
 
 #[tokio::test]
 async fn honors_package_json_beside_deno_json() {
-    let mut served = Served::new();
+    let mut served = HttpFixture::new();
     let (beside, elsewhere) = (served.bench.folder.path().to_owned(), tempfile::tempdir().unwrap());
     let package = beside.join("node_modules/greet");
     std::fs::create_dir_all(&package).unwrap();
@@ -164,7 +164,7 @@ async fn honors_package_json_beside_deno_json() {
 
 #[tokio::test]
 async fn prefers_script_config_over_working_directory() {
-    let mut served = Served::new();
+    let mut served = HttpFixture::new();
     let (beside, elsewhere) = (served.bench.folder.path().to_owned(), tempfile::tempdir().unwrap());
     for (folder, greeting) in [(&*beside, "hello"), (elsewhere.path(), "wrong")] {
         std::fs::write(folder.join("deno.json"), r#"{ "imports": { "greeting": "./greeting.ts" } }"#).unwrap();
@@ -185,7 +185,7 @@ async fn prefers_script_config_over_working_directory() {
 
 #[tokio::test]
 async fn fails_with_json_rpc_transport() {
-    let mut served = Served::new();
+    let mut served = HttpFixture::new();
     served.spec.transport = Transport::JsonRpc;
     let error = served.call("create", json!({})).await.unwrap_err();
     insta::assert_snapshot!(error.to_string(), @r#"
@@ -199,7 +199,7 @@ async fn fails_with_json_rpc_transport() {
 
 #[tokio::test]
 async fn maps_error_statuses() {
-    let served = Served::new();
+    let served = HttpFixture::new();
     let mut messages = Vec::new();
     for (path, method, answer) in [
         ("/create", "create", json!([500, { "error": "broken" }])),
@@ -233,7 +233,7 @@ async fn maps_error_statuses() {
 
 #[tokio::test]
 async fn replaces_process_after_mid_call_exit() {
-    let served = Served::new();
+    let served = HttpFixture::new();
     let error = served.call("exit", json!({})).await.unwrap_err().to_string();
     assert!(error.contains("terminated with exit code 3 during \"exit\""), "{error}");
     served.call("pid", json!({})).await.unwrap();
@@ -279,7 +279,8 @@ fn omits_params_outside_contract() {
 
 #[test]
 fn converts_responses_to_json_rpc() {
-    let result = |method: &str, params: Value, status, body| Request::new(method, &params, &[]).result(status, body);
+    let result =
+        |method: &str, params: Value, status, body| Request::new(method, &params, &[]).convert_result(status, body);
     let diagnostic = json!({ "severity": "warning", "summary": "s", "detail": "d", "propName": "color" });
     assert_eq!(
         result("modifyPlan", json!({}), 200, json!({ "requiresReplacement": true, "diagnostics": [diagnostic] })),
@@ -315,7 +316,7 @@ async fn calls_remote_script() {
         _ => Reply::Text(401, String::new()),
     })
     .await;
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = remote_spec(&server, Some("hunter2-token"));
     let call = |spec, method| {
         let pool = &bench.pool;
@@ -330,13 +331,13 @@ async fn calls_remote_script() {
     assert_eq!(bench.pool.process_count(), 0);
     let uninvited = remote_spec(&server, None);
     let error =
-        Bench::new(Limits::default()).pool.call(&uninvited, "create", &json!({}), &CallOptions::default()).await;
+        PoolFixture::new(Limits::default()).pool.call(&uninvited, "create", &json!({}), &CallOptions::default()).await;
     insta::assert_snapshot!(error.unwrap_err().to_string().replace(&server.address, "SERVER"), @r#"
     Authentication failed for script SERVER/scripts/quote.ts: The server returned status 401.
     hint: Set `remote.token` in the provider configuration.
     "#);
     assert!(!format!("{spec:?}").contains("hunter2"));
-    assert!(bench.log.at(LogLevel::Debug).iter().all(|line| !line.contains("hunter2")));
+    assert!(bench.log.lines_at(LogLevel::Debug).iter().all(|line| !line.contains("hunter2")));
 }
 
 #[tokio::test]
@@ -344,10 +345,10 @@ async fn reports_unreachable_server_and_malformed_responses() {
     let server = Server::start(|asked| match asked.path.as_str() {
         path if path.ends_with("/health") => Reply::Text(200, "fine".into()),
         path if path.ends_with("/create") => Reply::Text(200, r#"{"id":"made","state":{"#.into()),
-        _ => Reply::Cut(b"{".to_vec()),
+        _ => Reply::Truncated(b"{".to_vec()),
     })
     .await;
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = remote_spec(&server, None);
     let error = bench.pool.call(&spec, "create", &json!({ "props": {} }), &CallOptions::default()).await.unwrap_err();
     assert_eq!(error.kind.object(), Some("made"), "{error}");
@@ -355,7 +356,8 @@ async fn reports_unreachable_server_and_malformed_responses() {
     let error = bench.pool.call(&spec, "update", &json!({}), &CallOptions::default()).await.unwrap_err();
     assert!(error.to_string().contains("cannot be reached"), "{error}");
     server.stop().await;
-    let error = Bench::new(Limits::default()).pool.call(&spec, "create", &json!({}), &CallOptions::default()).await;
+    let error =
+        PoolFixture::new(Limits::default()).pool.call(&spec, "create", &json!({}), &CallOptions::default()).await;
     let error = error.unwrap_err().to_string();
     assert!(error.contains("cannot be reached") && error.contains("remote.url"), "{error}");
 }

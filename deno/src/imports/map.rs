@@ -22,7 +22,11 @@ impl ImportMap {
     pub fn parse(document: &Json, base: &Url) -> Self {
         let specifiers = |object: &Json| -> Specifiers {
             let entries = object.as_object().into_iter().flatten();
-            entries.map(|(key, target)| (absolute(key, base), target.as_str().map(|url| absolute(url, base)))).collect()
+            entries
+                .map(|(key, target)| {
+                    (absolute_specifier(key, base), target.as_str().map(|url| absolute_specifier(url, base)))
+                })
+                .collect()
         };
         let scopes = document["scopes"].as_object().into_iter().flatten();
         let scopes = scopes.filter_map(|(scope, object)| Some((base.join(scope).ok()?.into(), specifiers(object))));
@@ -70,9 +74,9 @@ impl ImportMap {
 
     /// Resolves an import of `module`. An unmapped bare specifier is returned unchanged.
     pub fn resolve(&self, specifier: &str, module: &Url) -> String {
-        let specifier = absolute(specifier, module);
-        let tables = matches(&self.scopes, module.as_str()).map(|(table, _)| table).chain([&self.imports]);
-        let entry = tables.flat_map(|table| matches(table, &specifier)).next();
+        let specifier = absolute_specifier(specifier, module);
+        let tables = matching_entries(&self.scopes, module.as_str()).map(|(table, _)| table).chain([&self.imports]);
+        let entry = tables.flat_map(|table| matching_entries(table, &specifier)).next();
         let mapped = entry.and_then(|(target, rest)| Some(format!("{}{rest}", target.as_ref()?)));
         mapped.unwrap_or(specifier)
     }
@@ -94,7 +98,7 @@ impl ImportMap {
 }
 
 /// The entries whose key is `name` or a folder of it, longest first, each with the rest of `name`.
-fn matches<'a, T>(entries: &'a BTreeMap<String, T>, name: &'a str) -> impl Iterator<Item = (&'a T, &'a str)> {
+fn matching_entries<'a, T>(entries: &'a BTreeMap<String, T>, name: &'a str) -> impl Iterator<Item = (&'a T, &'a str)> {
     entries.iter().rev().filter_map(move |(key, value)| {
         let rest = name.strip_prefix(key.as_str())?;
         (rest.is_empty() || key.ends_with('/')).then_some((value, rest))
@@ -108,7 +112,7 @@ pub fn relative_url(base: &Url, target: &Url) -> Option<String> {
 }
 
 /// Resolves a specifier that is a path against `base`.
-pub(super) fn absolute(specifier: &str, base: &Url) -> String {
+pub(super) fn absolute_specifier(specifier: &str, base: &Url) -> String {
     let is_path = ["/", "./", "../"].iter().any(|prefix| specifier.starts_with(prefix));
     base.join(specifier).ok().filter(|_| is_path).map_or_else(|| specifier.to_owned(), String::from)
 }

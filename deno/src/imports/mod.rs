@@ -42,8 +42,8 @@ pub fn script_arguments(
     directory: &Path,
 ) -> io::Result<Vec<OsString>> {
     let configuration = configuration.in_mode(mode, script);
-    let flags = [permissions.flags(directory), Imports::of_script(&configuration, script).flags()?];
-    Ok(command::with_flags(mode, script, &configuration, flags.concat()))
+    let flags = [permissions.flags(directory), Imports::for_script(&configuration, script).flags()?];
+    Ok(command::arguments_with_flags(mode, script, &configuration, flags.concat()))
 }
 
 /// The imports of scripts that share a Deno configuration.
@@ -60,7 +60,7 @@ impl Imports {
     }
 
     /// Scans a script that is Deno's main module.
-    pub fn of_script(configuration: &ConfigurationFile, script: &Location) -> Self {
+    pub fn for_script(configuration: &ConfigurationFile, script: &Location) -> Self {
         Self::new(configuration, script.file().and_then(Path::parent), std::slice::from_ref(script))
     }
 
@@ -72,12 +72,12 @@ impl Imports {
     /// Whether a script imports an `npm:` package that Deno would fail to find in `node_modules`.
     pub fn needs_npm_cache(&self) -> bool {
         self.project.defaults_to_node_modules()
-            && self.scan.npm.iter().any(|import| !node::satisfies(&import.module, &import.specifier))
+            && self.scan.npm.iter().any(|import| !node::is_satisfied(&import.module, &import.specifier))
     }
 
     /// Whether a script imports a package that is installed in `node_modules`.
     pub fn uses_node_modules(&self) -> bool {
-        self.scan.npm.iter().chain(&self.scan.bare).any(|import| node::satisfies(&import.module, &import.specifier))
+        self.scan.npm.iter().chain(&self.scan.bare).any(|import| node::is_satisfied(&import.module, &import.specifier))
     }
 
     /// The specifiers that resolve to the embedded library, each with the library file that it refers to.
@@ -127,7 +127,7 @@ impl Imports {
         let folder = library::extract()?;
         let base = Url::from_directory_path(&folder).map_err(|()| io::Error::other("invalid cache path"))?;
         let url = |module: &str| format!("{base}{module}");
-        map.redirect(|target| library::module_of(target).map(url));
+        map.redirect(|target| library::module_for_specifier(target).map(url));
         for name in VERSIONS.iter().map(|version| format!("jsr:{NAME}{version}")).chain([NAME.to_owned()]) {
             for export in ALL_EXPORTS {
                 map.insert_default(format!("{name}{}", export.subpath), url(export.file));

@@ -6,18 +6,18 @@ use serde::Deserialize;
 
 /// The `package.json` of an installed package.
 #[derive(Deserialize)]
-struct Installed {
+struct InstalledPackage {
     name: String,
     version: String,
 }
 
 /// Whether `module` finds an installed package for `NAME[@VERSION][/SUBPATH]`.
-pub(super) fn satisfies(module: &Url, specifier: &str) -> bool {
-    let (name, range, _) = split(specifier);
+pub(super) fn is_satisfied(module: &Url, specifier: &str) -> bool {
+    let (name, range, _) = split_specifier(specifier);
     // Without an operator, npm means `=` and the semver crate means `^`.
     let operator = if range.starts_with(|first: char| first.is_ascii_digit()) { "=" } else { "" };
     let range = VersionReq::parse(&format!("{operator}{range}"));
-    installed(module, name).is_some_and(|package| match (range, Version::parse(&package.version)) {
+    find_installed(module, name).is_some_and(|package| match (range, Version::parse(&package.version)) {
         (Ok(range), Ok(version)) => range.matches(&version),
         // No range, or a tag such as `latest`.
         _ => true,
@@ -25,12 +25,12 @@ pub(super) fn satisfies(module: &Url, specifier: &str) -> bool {
 }
 
 /// Converts `NAME[@VERSION][/SUBPATH]` to the `npm:` specifier of the version that `module` finds installed.
-pub(super) fn pinned(module: &Url, specifier: &str) -> Option<String> {
-    let (name, _, subpath) = split(specifier);
-    installed(module, name).map(|package| format!("npm:{}@{}{subpath}", package.name, package.version))
+pub(super) fn pinned_specifier(module: &Url, specifier: &str) -> Option<String> {
+    let (name, _, subpath) = split_specifier(specifier);
+    find_installed(module, name).map(|package| format!("npm:{}@{}{subpath}", package.name, package.version))
 }
 
-fn installed(module: &Url, name: &str) -> Option<Installed> {
+fn find_installed(module: &Url, name: &str) -> Option<InstalledPackage> {
     module.to_file_path().ok()?.ancestors().skip(1).find_map(|folder| {
         let manifest = std::fs::read(folder.join("node_modules").join(name).join("package.json")).ok()?;
         serde_json::from_slice(&manifest).ok()
@@ -38,7 +38,7 @@ fn installed(module: &Url, name: &str) -> Option<Installed> {
 }
 
 /// The package name, the version range and the subpath. The last two may be empty.
-fn split(specifier: &str) -> (&str, &str, &str) {
+fn split_specifier(specifier: &str) -> (&str, &str, &str) {
     let slash = specifier.match_indices('/').nth(usize::from(specifier.starts_with('@')));
     let (package, subpath) = specifier.split_at(slash.map_or(specifier.len(), |(start, _)| start));
     let (name, range) = package.rsplit_once('@').filter(|(name, _)| !name.is_empty()).unwrap_or((package, ""));

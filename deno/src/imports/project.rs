@@ -33,13 +33,13 @@ impl Project {
         let (folder, config) = match (configuration, start.map(without_dots)) {
             (ConfigurationFile::File(file), _) => (file.parent().map(without_dots), Some(without_dots(file))),
             (ConfigurationFile::Discovered, Some(start)) => {
-                let folder = start.ancestors().find(|folder| config_in(folder).is_some() || is_node_project(folder));
-                (folder.map(Path::to_owned), folder.and_then(config_in))
+                let folder = start.ancestors().find(|folder| find_config(folder).is_some() || is_node_project(folder));
+                (folder.map(Path::to_owned), folder.and_then(find_config))
             }
             _ => (None, None),
         };
-        let workspace = folder.as_deref().and_then(workspace_of);
-        let root_config = workspace.map_or_else(|| config.clone(), config_in);
+        let workspace = folder.as_deref().and_then(workspace_root);
+        let root_config = workspace.map_or_else(|| config.clone(), find_config);
         let map = import_map(root_config.as_deref()).and_then(|mut map| {
             if let Some(Ok(member)) = workspace.and(folder.as_deref()).map(Url::from_directory_path) {
                 map.add_member(member, import_map(config.as_deref())?);
@@ -48,7 +48,7 @@ impl Project {
         });
         Self {
             has_package_json: folder.as_deref().into_iter().chain(workspace).any(is_node_project),
-            settings: settings(root_config.as_deref()),
+            settings: read_settings(root_config.as_deref()),
             config: config.or_else(|| root_config.clone()),
             folder,
             root_config,
@@ -59,7 +59,7 @@ impl Project {
     /// The file that holds the project's `imports`: its configuration, or the local import map that it names.
     pub fn import_map_file(&self) -> Option<PathBuf> {
         let config = self.config.as_deref()?;
-        map_file(config, &settings(Some(config))).ok()
+        map_file(config, &read_settings(Some(config))).ok()
     }
 
     /// The lock file that Deno uses, which may not exist yet.
@@ -86,7 +86,7 @@ impl Project {
     /// The `.npmrc` of the workspace, or of the folder outside of one.
     pub fn npmrc(&self) -> Option<PathBuf> {
         let folder = self.folder.as_deref()?;
-        Some(workspace_of(folder).unwrap_or(folder).join(".npmrc")).filter(|file| file.is_file())
+        Some(workspace_root(folder).unwrap_or(folder).join(".npmrc")).filter(|file| file.is_file())
     }
 
     /// Whether Deno takes npm packages from `node_modules` only because it finds a `package.json`.
@@ -104,11 +104,11 @@ fn read_jsonc(path: &Path) -> io::Result<Json> {
 }
 
 /// An invalid file counts as empty, because Deno reports it.
-pub(super) fn settings(file: Option<&Path>) -> Json {
+pub(super) fn read_settings(file: Option<&Path>) -> Json {
     file.and_then(|file| read_jsonc(file).ok()).unwrap_or_default()
 }
 
-fn config_in(folder: &Path) -> Option<PathBuf> {
+fn find_config(folder: &Path) -> Option<PathBuf> {
     ["deno.json", "deno.jsonc"].into_iter().map(|name| folder.join(name)).find(|file| file.is_file())
 }
 
@@ -117,9 +117,10 @@ fn is_node_project(folder: &Path) -> bool {
 }
 
 /// The root of the Deno or npm workspace that lists `folder` as a member.
-fn workspace_of(folder: &Path) -> Option<&Path> {
+fn workspace_root(folder: &Path) -> Option<&Path> {
     folder.ancestors().skip(1).find(|root| {
-        let (deno, node) = (settings(config_in(root).as_deref()), settings(Some(&root.join("package.json"))));
+        let (deno, node) =
+            (read_settings(find_config(root).as_deref()), read_settings(Some(&root.join("package.json"))));
         let lists = [&deno["workspace"], &deno["workspace"]["members"], &node["workspaces"]];
         let member = folder.strip_prefix(root).unwrap_or(folder);
         lists.into_iter().filter_map(Json::as_array).flatten().filter_map(Json::as_str).any(|pattern| {

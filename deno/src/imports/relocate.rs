@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 use reqwest::Url;
 use serde_json::{Map, Value as Json, json};
 
-use super::map::{ImportMap, absolute};
+use super::map::{ImportMap, absolute_specifier};
 use super::node;
-use super::project::{Project, settings};
+use super::project::{Project, read_settings};
 use crate::{library, release};
 
 /// An import, as Deno resolved it in the project.
@@ -73,13 +73,15 @@ impl Relocation {
     /// The `deno.json` with which all `imports` resolve as they did in `project`.
     pub fn config<'a>(&self, project: &Project, imports: impl Iterator<Item = ResolvedImport<'a>>) -> Json {
         let mut map = project.map.as_ref().cloned().unwrap_or_default().convert(|url| self.url(url));
-        map.redirect(|target| Some(format!("{}{}/{}", self.release, library::FOLDER, library::module_of(target)?)));
+        map.redirect(|target| {
+            Some(format!("{}{}/{}", self.release, library::FOLDER, library::module_for_specifier(target)?))
+        });
         for import in imports {
-            self.correct(&mut map, &import);
+            self.ensure_mapped(&mut map, &import);
         }
         let relative = |url: &str| url.strip_prefix(self.release.as_str()).map(|path| format!("./{path}"));
         let mut config = json!(map.convert(|url| Some(relative(url).unwrap_or_else(|| url.to_owned()))));
-        let (root, own) = (settings(project.root_config.as_deref()), settings(project.config.as_deref()));
+        let (root, own) = (read_settings(project.root_config.as_deref()), read_settings(project.config.as_deref()));
         let options = [&root, &own].into_iter().filter_map(|config| config["compilerOptions"].as_object()).flatten();
         // `types` lists declaration files, which only the type checker reads.
         let options: Map<_, _> =
@@ -97,21 +99,21 @@ impl Relocation {
     }
 
     /// Adds an entry for `import` unless `map` already resolves it to its target.
-    fn correct(&self, map: &mut ImportMap, import: &ResolvedImport<'_>) {
+    fn ensure_mapped(&self, map: &mut ImportMap, import: &ResolvedImport<'_>) {
         let module = self.url(import.module).and_then(|module| Url::parse(&module).ok());
-        let target = if import.is_installed { pinned(import) } else { self.url(import.target) };
+        let target = if import.is_installed { pinned_specifier(import) } else { self.url(import.target) };
         if let (Some(module), Some(target)) = (module, target)
             && map.resolve(import.specifier, &module) != target
         {
-            map.insert_scoped(&module, &absolute(import.specifier, &module), target);
+            map.insert_scoped(&module, &absolute_specifier(import.specifier, &module), target);
         }
     }
 }
 
 /// The `npm:` specifier for an import from `node_modules`, with the installed version.
-fn pinned(import: &ResolvedImport<'_>) -> Option<String> {
+fn pinned_specifier(import: &ResolvedImport<'_>) -> Option<String> {
     let module = Url::parse(import.module).ok()?;
     let mapped = import.project.map.as_ref().ok().map(|map| map.resolve(import.specifier, &module));
     let specifier = mapped.as_deref().unwrap_or(import.specifier);
-    node::pinned(&module, specifier.strip_prefix("npm:").unwrap_or(specifier).trim_start_matches('/'))
+    node::pinned_specifier(&module, specifier.strip_prefix("npm:").unwrap_or(specifier).trim_start_matches('/'))
 }

@@ -60,7 +60,7 @@ impl Scan {
 
     /// Classifies an import. Returns its target if that is a local module.
     fn record(&mut self, import: Import, target: &str) -> Option<Url> {
-        if let Some(file) = library::module_of(target) {
+        if let Some(file) = library::module_for_specifier(target) {
             self.library.push((import, file.to_owned()));
             return None;
         }
@@ -100,7 +100,7 @@ fn specifiers(code: &str) -> impl Iterator<Item = &str> {
         let (literal, _) = code[start + 1..].split_once(quote)?;
         let before = code[..start].trim_end();
         let is_import = ["from", "import", "import("].iter().any(|keyword| before.ends_with(keyword));
-        let is_specifier = is_import || library::module_of(literal).is_some();
+        let is_specifier = is_import || library::module_for_specifier(literal).is_some();
         (is_specifier && !literal.contains('\n')).then_some(literal)
     })
 }

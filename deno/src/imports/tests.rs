@@ -18,7 +18,7 @@ fn project(files: &[(&str, &str)]) -> (tempfile::TempDir, Location) {
 
 fn flags(files: &[(&str, &str)]) -> io::Result<Vec<OsString>> {
     let (_folder, script) = project(files);
-    Imports::of_script(&ConfigurationFile::Discovered, &script).flags()
+    Imports::for_script(&ConfigurationFile::Discovered, &script).flags()
 }
 
 #[track_caller]

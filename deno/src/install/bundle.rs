@@ -8,15 +8,15 @@ use denobridge_download::Downloader;
 
 use super::client::Client;
 use super::fetch::save_verified;
-use super::release::Releases;
+use super::release::ReleaseResolver;
 use super::{InstallError, Source, platform};
 use crate::limits::Limits;
-use crate::version::VersionWish;
+use crate::version::VersionRequest;
 
 /// Downloads and verifies a release, and writes its executable to `path`. The platform has Rust's names.
 pub async fn download_for_platform(
     source: &Source,
-    version: &VersionWish,
+    version: &VersionRequest,
     (system, architecture): (&str, &str),
     path: &Path,
 ) -> Result<(), InstallError> {
@@ -25,7 +25,7 @@ pub async fn download_for_platform(
     let downloader =
         Downloader::system().map_err(|reason| InstallError::Unreachable { address: "Deno".into(), reason })?;
     let client = Client { downloader: &downloader, timeout: Limits::default().download };
-    let release = Releases { client, source, target }.find(version).await?;
+    let release = ReleaseResolver { client, source, target }.find(version).await?;
     save_verified(client, &release, path).await?;
     let (address, archive) = (release.archive, fs::read(path).map_err(InstallError::io(path))?);
     let unpack = || -> io::Result<u64> {

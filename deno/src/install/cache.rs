@@ -1,7 +1,7 @@
 //! The folder of installed Deno versions, shared between processes through file locks.
 
 use super::InstallError;
-use super::platform::executable;
+use super::platform::executable_name;
 use denobridge_download::heartbeat::{self, Heartbeat};
 use denobridge_process::files::write_atomically;
 use semver::Version;
@@ -11,9 +11,9 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 /// The number of versions to retain. Versions in use are never removed.
-const KEPT: usize = 3;
+const MAX_VERSIONS: usize = 3;
 /// How long the latest release is cached.
-const FRESH: Duration = Duration::from_secs(24 * 60 * 60);
+const LATEST_TTL: Duration = Duration::from_secs(24 * 60 * 60);
 /// The polling interval for a held lock.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -62,7 +62,7 @@ impl Cache {
     }
 
     fn program(&self, version: &Version) -> Option<PathBuf> {
-        let program = self.version_folder(version).join(executable());
+        let program = self.version_folder(version).join(executable_name());
         program.is_file().then_some(program)
     }
 
@@ -119,7 +119,7 @@ impl Cache {
         if self.program(version).is_some() {
             return Ok(self.take(version).map(Claim::Installed));
         }
-        create_private(&self.folder)?;
+        create_private_dir(&self.folder)?;
         let file = self.lock_file(version)?;
         match file.try_lock() {
             // The previous holder has just installed this version.
@@ -134,8 +134,8 @@ impl Cache {
     }
 
     /// Removes the oldest unused versions and the leftovers of interrupted installations.
-    pub(super) fn tidy(&self, installed: &Version) {
-        for version in self.versions().into_iter().filter(|version| version != installed).skip(KEPT - 1) {
+    pub(super) fn prune(&self, installed: &Version) {
+        for version in self.versions().into_iter().filter(|version| version != installed).skip(MAX_VERSIONS - 1) {
             if let Ok(lock) = self.lock_file(&version)
                 && lock.try_lock().is_ok()
             {
@@ -152,32 +152,32 @@ impl Cache {
     }
 
     /// Creates a staging folder on the same file system, so that the result can be renamed.
-    pub(super) fn staging(&self) -> Result<tempfile::TempDir, InstallError> {
+    pub(super) fn create_staging_dir(&self) -> Result<tempfile::TempDir, InstallError> {
         tempfile::Builder::new().prefix(STAGING_PREFIX).tempdir_in(&self.folder).map_err(InstallError::io(&self.folder))
     }
 
     /// The cached latest release, unless the entry has expired.
-    pub(super) fn known_latest(&self) -> Option<Version> {
-        let path = self.folder.join(LATEST);
+    pub(super) fn cached_latest(&self) -> Option<Version> {
+        let path = self.folder.join(LATEST_FILE);
         is_fresh(path.metadata().ok()?.modified().ok()?).then(|| fs::read_to_string(&path).ok())??.trim().parse().ok()
     }
 
     /// Caches the latest release. A failure only costs another request later.
-    pub(super) fn remember_latest(&self, version: &Version) {
-        let _ = write_atomically(&self.folder.join(LATEST), version.to_string().as_bytes());
+    pub(super) fn store_latest(&self, version: &Version) {
+        let _ = write_atomically(&self.folder.join(LATEST_FILE), version.to_string().as_bytes());
     }
 }
 
 const STAGING_PREFIX: &str = ".unpacking-";
-const LATEST: &str = "latest";
+const LATEST_FILE: &str = "latest";
 
 fn is_fresh(time: SystemTime) -> bool {
     // A time in the future comes from a clock that was put back.
-    time.elapsed().is_ok_and(|age| age < FRESH)
+    time.elapsed().is_ok_and(|age| age < LATEST_TTL)
 }
 
 /// Creates a folder that only this user can write to.
-fn create_private(folder: &Path) -> Result<(), InstallError> {
+fn create_private_dir(folder: &Path) -> Result<(), InstallError> {
     let mut builder = fs::DirBuilder::new();
     builder.recursive(true);
     #[cfg(unix)]

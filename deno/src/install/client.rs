@@ -25,20 +25,20 @@ pub(super) struct Client<'a> {
 
 impl Client<'_> {
     /// Reads a text document. Only the origin of `address` receives the token.
-    pub(super) async fn text(self, address: &str, token: Option<&str>) -> Result<String, InstallError> {
-        let url = parse(address)?;
+    pub(super) async fn get_text(self, address: &str, token: Option<&str>) -> Result<String, InstallError> {
+        let url = parse_url(address)?;
         let access =
             token.map(|token| Access::trusting(&url, Token::new(token.trim(), "GITHUB_TOKEN"))).unwrap_or_default();
         let document = self.downloader.read(&url, &access, self.limits(MAX_DOCUMENT_BYTES)).await;
-        Ok(String::from_utf8_lossy(&document.map_err(|error| convert(address, &error))?.body).into_owned())
+        Ok(String::from_utf8_lossy(&document.map_err(|error| to_install_error(address, &error))?.body).into_owned())
     }
 
     pub(super) async fn save(self, address: &str, path: &Path) -> Result<(), InstallError> {
         let limits = self.limits(MAX_ARCHIVE_BYTES);
-        let result = self.downloader.save(&parse(address)?, &Access::default(), limits, path).await;
+        let result = self.downloader.save(&parse_url(address)?, &Access::default(), limits, path).await;
         result.map_err(|error| match error.failure {
             Failure::Write(error) => InstallError::io(path)(error),
-            _ => convert(address, &error),
+            _ => to_install_error(address, &error),
         })
     }
 
@@ -53,12 +53,12 @@ impl Client<'_> {
     }
 }
 
-fn parse(address: &str) -> Result<Url, InstallError> {
+fn parse_url(address: &str) -> Result<Url, InstallError> {
     Url::parse(address)
         .map_err(|error| InstallError::Unreachable { address: address.into(), reason: error.to_string() })
 }
 
-fn convert(address: &str, error: &FetchError) -> InstallError {
+fn to_install_error(address: &str, error: &FetchError) -> InstallError {
     let (address, reason) = (address.to_owned(), error.failure.to_string());
     match error.failure {
         Failure::Status { status, .. } if status == 404 => InstallError::NotThere { address },

@@ -1,10 +1,10 @@
 //! Finds, downloads, verifies and atomically installs one release.
 
-use super::super::version::VersionWish;
+use super::super::version::VersionRequest;
 use super::cache::{Cache, Claim, InUse};
 use super::client::Client;
-use super::platform::{self, executable};
-use super::release::{Checksum, Release, Releases, sum_in};
+use super::platform::{self, executable_name};
+use super::release::{Checksum, Release, ReleaseResolver, parse_checksum};
 use super::{InstallError, Source};
 use denobridge_download::{Downloader, progress};
 use sha2::{Digest, Sha256};
@@ -39,43 +39,43 @@ impl Installer {
     ///
     /// # Errors
     /// Fails if the release cannot be found, downloaded, verified or unpacked, or if there is no progress for `limit`.
-    pub async fn install(&self, wish: &VersionWish, limit: Duration) -> Result<InUse, InstallError> {
-        if matches!(wish, VersionWish::Latest)
-            && let Some(latest) = self.cache.known_latest()
+    pub async fn install(&self, wish: &VersionRequest, limit: Duration) -> Result<InUse, InstallError> {
+        if matches!(wish, VersionRequest::Latest)
+            && let Some(latest) = self.cache.cached_latest()
             && let Some(installed) = self.cache.take(&latest)
         {
             return Ok(installed);
         }
         let client = Client { downloader: &self.client, timeout: limit };
-        let releases = Releases { client, source: &self.source, target: self.target };
+        let releases = ReleaseResolver { client, source: &self.source, target: self.target };
         let release = progress::waiting("Looking up the Deno release", releases.find(wish)).await?;
         loop {
             match self.cache.claim(&release.version, limit).await? {
-                Claim::Installed(installed) => return Ok(self.remembered(wish, installed)),
+                Claim::Installed(installed) => return Ok(self.cache_if_latest(wish, installed)),
                 Claim::Missing(_lock) => {
                     self.download(client, &release).await?;
-                    self.cache.tidy(&release.version);
+                    self.cache.prune(&release.version);
                 }
             }
         }
     }
 
-    fn remembered(&self, wish: &VersionWish, installed: InUse) -> InUse {
-        if matches!(wish, VersionWish::Latest) {
-            self.cache.remember_latest(&installed.version);
+    fn cache_if_latest(&self, wish: &VersionRequest, installed: InUse) -> InUse {
+        if matches!(wish, VersionRequest::Latest) {
+            self.cache.store_latest(&installed.version);
         }
         installed
     }
 
     async fn download(&self, client: Client<'_>, release: &Release) -> Result<(), InstallError> {
-        let staging = self.cache.staging()?;
+        let staging = self.cache.create_staging_dir()?;
         let archive = staging.path().join("archive.zip");
         save_verified(client, release, &archive).await?;
         let unpacked = staging.path().join("unpacked");
         let (address, place) = (release.archive.clone(), self.cache.version_folder(&release.version));
         let work = move || {
             unpack(&archive, &unpacked, &address)?;
-            put_in_place(&unpacked, &place)
+            move_into_place(&unpacked, &place)
         };
         let outcome = tokio::task::spawn_blocking(work).await;
         outcome.map_err(|error| InstallError::io(self.cache.folder())(io::Error::other(error)))?
@@ -87,9 +87,9 @@ pub(super) async fn save_verified(client: Client<'_>, release: &Release, archive
     let expected = match &release.checksum {
         Checksum::Known(sum) => sum.clone(),
         Checksum::File(address) => {
-            let text = progress::waiting("Downloading the checksum of Deno", client.text(address, None)).await?;
+            let text = progress::waiting("Downloading the checksum of Deno", client.get_text(address, None)).await?;
             let reason = "expected a SHA-256 checksum".to_owned();
-            sum_in(&text).ok_or_else(|| InstallError::Answer { address: address.clone(), reason })?
+            parse_checksum(&text).ok_or_else(|| InstallError::Answer { address: address.clone(), reason })?
         }
     };
     client.save(&release.archive, archive).await?;
@@ -114,8 +114,8 @@ fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallErr
         |error: zip::result::ZipError| InstallError::Archive { address: address.to_owned(), reason: error.to_string() };
     let mut archive =
         zip::ZipArchive::new(File::open(archive).map_err(InstallError::io(archive))?).map_err(unusable)?;
-    let mut packed = archive.by_name(&executable()).map_err(unusable)?;
-    let path = folder.join(executable());
+    let mut packed = archive.by_name(&executable_name()).map_err(unusable)?;
+    let path = folder.join(executable_name());
     fs::create_dir(folder).map_err(InstallError::io(folder))?;
     let mut file = File::create(&path).map_err(InstallError::io(&path))?;
     io::copy(&mut packed, &mut file).map_err(InstallError::io(&path))?;
@@ -133,7 +133,7 @@ fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallErr
     File::open(&path).and_then(|file| file.lock_shared()).map_err(InstallError::io(&path))
 }
 
-fn put_in_place(unpacked: &Path, place: &Path) -> Result<(), InstallError> {
+fn move_into_place(unpacked: &Path, place: &Path) -> Result<(), InstallError> {
     if place.exists() {
         // The existing folder has no executable.
         fs::remove_dir_all(place).map_err(InstallError::io(place))?;

@@ -21,7 +21,7 @@ pub(super) fn target(system: &str, architecture: &str) -> Option<&'static str> {
 }
 
 /// The executable in the archive and in the cache.
-pub(super) fn executable() -> String {
+pub(super) fn executable_name() -> String {
     format!("deno{}", env::consts::EXE_SUFFIX)
 }
 

@@ -1,15 +1,15 @@
 //! Resolves a version constraint to a release, its URL and its checksum.
 
-use super::super::version::{MINIMUM, VersionWish};
+use super::super::version::{MINIMUM, VersionRequest};
 use super::client::Client;
 use super::{InstallError, Source};
 use semver::Version;
 use serde::Deserialize;
 
 /// GitHub's maximum page size.
-const PAGE: usize = 100;
+const PAGE_SIZE: usize = 100;
 /// The number of pages to search for a range, which covers all Deno 2 releases.
-const PAGES: usize = 5;
+const MAX_PAGES: usize = 5;
 
 /// A release of Deno for this platform.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub(super) enum Checksum {
 
 /// A release in the GitHub API.
 #[derive(Debug, Deserialize)]
-struct Described {
+struct GitHubRelease {
     tag_name: String,
     #[serde(default)]
     draft: bool,
@@ -49,59 +49,59 @@ struct Asset {
 }
 
 /// Queries a release source.
-pub(super) struct Releases<'a> {
+pub(super) struct ReleaseResolver<'a> {
     pub(super) client: Client<'a>,
     pub(super) source: &'a Source,
     /// The target in archive names.
     pub(super) target: &'static str,
 }
 
-impl Releases<'_> {
+impl ReleaseResolver<'_> {
     /// Selects the release to download.
-    pub(super) async fn find(&self, wish: &VersionWish) -> Result<Release, InstallError> {
+    pub(super) async fn find(&self, wish: &VersionRequest) -> Result<Release, InstallError> {
         match (self.source, wish.exact()) {
-            (Source::Mirror { base }, Some(version)) => Ok(self.mirrored(base, version)),
-            (Source::Mirror { base }, None) => self.newest_mirrored(base, wish).await,
+            (Source::Mirror { base }, Some(version)) => Ok(self.mirror_release(base, version)),
+            (Source::Mirror { base }, None) => self.newest_mirror_release(base, wish).await,
             (Source::GitHub { .. }, Some(version)) => {
-                let described: Described = self.ask(&format!("tags/v{version}")).await?;
-                self.described(&described)
+                let described: GitHubRelease = self.get_json(&format!("tags/v{version}")).await?;
+                self.github_release(&described)
             }
-            (Source::GitHub { .. }, None) => self.newest_described(wish).await,
+            (Source::GitHub { .. }, None) => self.newest_github_release(wish).await,
         }
     }
 
-    async fn newest_described(&self, wish: &VersionWish) -> Result<Release, InstallError> {
-        let latest: Described = self.ask("latest").await?;
-        if version_of_tag(&latest.tag_name).is_some_and(|version| wish.accepts(&version)) {
-            return self.described(&latest);
+    async fn newest_github_release(&self, wish: &VersionRequest) -> Result<Release, InstallError> {
+        let latest: GitHubRelease = self.get_json("latest").await?;
+        if parse_version_tag(&latest.tag_name).is_some_and(|version| wish.accepts(&version)) {
+            return self.github_release(&latest);
         }
-        for page in 1..=PAGES {
-            let releases: Vec<Described> = self.ask(&format!("?per_page={PAGE}&page={page}")).await?;
-            let fits = |release: &&Described| {
-                let version = version_of_tag(&release.tag_name);
+        for page in 1..=MAX_PAGES {
+            let releases: Vec<GitHubRelease> = self.get_json(&format!("?per_page={PAGE_SIZE}&page={page}")).await?;
+            let fits = |release: &&GitHubRelease| {
+                let version = parse_version_tag(&release.tag_name);
                 !release.draft && version.is_some_and(|version| version >= MINIMUM && wish.accepts(&version))
             };
             // Prefer any matching stable release to a release candidate.
             let newest = releases
                 .iter()
                 .filter(fits)
-                .max_by_key(|release| (!release.prerelease, version_of_tag(&release.tag_name)));
+                .max_by_key(|release| (!release.prerelease, parse_version_tag(&release.tag_name)));
             if let Some(newest) = newest {
-                return self.described(newest);
+                return self.github_release(newest);
             }
-            if releases.len() < PAGE {
+            if releases.len() < PAGE_SIZE {
                 break;
             }
         }
         Err(InstallError::NoSuchRelease { wish: wish.to_string() })
     }
 
-    fn described(&self, release: &Described) -> Result<Release, InstallError> {
+    fn github_release(&self, release: &GitHubRelease) -> Result<Release, InstallError> {
         let unusable = |reason: String| InstallError::Unusable { tag: release.tag_name.clone(), reason };
-        let version =
-            version_of_tag(&release.tag_name).ok_or_else(|| unusable("the tag is not a valid version".to_owned()))?;
+        let version = parse_version_tag(&release.tag_name)
+            .ok_or_else(|| unusable("the tag is not a valid version".to_owned()))?;
         let asset = |name: &str| release.assets.iter().find(|asset| asset.name == name);
-        let name = self.archive();
+        let name = self.archive_name();
         let archive = asset(&name).ok_or_else(|| unusable(format!("the asset {name} is missing")))?;
         let digest = archive.digest.as_deref().and_then(|digest| digest.strip_prefix("sha256:"));
         let checksum = match (digest, asset(&format!("{name}.sha256sum"))) {
@@ -112,47 +112,47 @@ impl Releases<'_> {
         Ok(Release { version, archive: archive.browser_download_url.clone(), checksum })
     }
 
-    fn mirrored(&self, base: &str, version: Version) -> Release {
-        let archive = format!("{}/v{version}/{}", base.trim_end_matches('/'), self.archive());
+    fn mirror_release(&self, base: &str, version: Version) -> Release {
+        let archive = format!("{}/v{version}/{}", base.trim_end_matches('/'), self.archive_name());
         Release { version, checksum: Checksum::File(format!("{archive}.sha256sum")), archive }
     }
 
     /// A mirror has no index, so only its latest release is known.
-    async fn newest_mirrored(&self, base: &str, wish: &VersionWish) -> Result<Release, InstallError> {
+    async fn newest_mirror_release(&self, base: &str, wish: &VersionRequest) -> Result<Release, InstallError> {
         let address = format!("{}/release-latest.txt", base.trim_end_matches('/'));
-        let tag = self.client.text(&address, None).await?;
-        let newest = version_of_tag(tag.trim()).ok_or_else(|| InstallError::Answer {
+        let tag = self.client.get_text(&address, None).await?;
+        let newest = parse_version_tag(tag.trim()).ok_or_else(|| InstallError::Answer {
             address,
             reason: "expected a release tag such as v2.1.4".to_owned(),
         })?;
         if wish.accepts(&newest) {
-            Ok(self.mirrored(base, newest))
+            Ok(self.mirror_release(base, newest))
         } else {
             Err(InstallError::NotNewest { wish: wish.to_string(), newest })
         }
     }
 
-    fn archive(&self) -> String {
+    fn archive_name(&self) -> String {
         format!("deno-{}.zip", self.target)
     }
 
-    async fn ask<T: for<'de> Deserialize<'de>>(&self, what: &str) -> Result<T, InstallError> {
+    async fn get_json<T: for<'de> Deserialize<'de>>(&self, what: &str) -> Result<T, InstallError> {
         let Source::GitHub { api, token } = self.source else {
             return Err(InstallError::NoSuchRelease { wish: what.to_owned() });
         };
         let separator = if what.starts_with('?') { "" } else { "/" };
         let address = format!("{}/repos/denoland/deno/releases{separator}{what}", api.trim_end_matches('/'));
-        let text = self.client.text(&address, token.as_deref()).await?;
+        let text = self.client.get_text(&address, token.as_deref()).await?;
         serde_json::from_str(&text).map_err(|error| InstallError::Answer { address, reason: error.to_string() })
     }
 }
 
-fn version_of_tag(tag: &str) -> Option<Version> {
+fn parse_version_tag(tag: &str) -> Option<Version> {
     Version::parse(tag.strip_prefix('v').unwrap_or(tag)).ok()
 }
 
 /// Extracts the checksum from the output of `sha256sum` (Unix releases) or `Get-FileHash` (Windows releases).
-pub(super) fn sum_in(text: &str) -> Option<String> {
+pub(super) fn parse_checksum(text: &str) -> Option<String> {
     text.split(|character: char| !character.is_ascii_alphanumeric())
         .find(|word| word.len() == 64 && word.bytes().all(|byte| byte.is_ascii_hexdigit()))
         .map(str::to_ascii_lowercase)
@@ -165,12 +165,12 @@ mod tests {
     #[test]
     fn parses_unix_and_windows_checksums() {
         let sum = "0123456789abcdef".repeat(4);
-        assert_eq!(sum_in(&format!("{sum}  deno-x86_64-unknown-linux-gnu.zip\n")), Some(sum.clone()));
+        assert_eq!(parse_checksum(&format!("{sum}  deno-x86_64-unknown-linux-gnu.zip\n")), Some(sum.clone()));
         let upper = sum.to_ascii_uppercase();
         assert_eq!(
-            sum_in(&format!("Algorithm : SHA256\r\nHash      : {upper}\r\nPath      : D:\\a.zip\r\n")),
+            parse_checksum(&format!("Algorithm : SHA256\r\nHash      : {upper}\r\nPath      : D:\\a.zip\r\n")),
             Some(sum)
         );
-        assert_eq!(sum_in("<html>not found</html>"), None);
+        assert_eq!(parse_checksum("<html>not found</html>"), None);
     }
 }

@@ -1,8 +1,8 @@
 //! Downloads from a server on this machine, with a real Deno in the archive.
 
 use super::super::program::{Deno, Search};
-use super::super::{DenoSource, FindError, VersionWish};
-use super::platform::{executable, target};
+use super::super::{DenoSource, FindError, VersionRequest};
+use super::platform::{executable_name, target};
 use super::{Cache, InstallError, Installer, Source};
 use crate::tests::deno;
 use crate::tests::server::{Reply, Server};
@@ -15,23 +15,23 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-const LIMIT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An archive as Deno publishes it, with this file in it as the executable.
-fn archive(folder: &Path, program: &[u8]) -> (PathBuf, String) {
+fn build_archive(folder: &Path, program: &[u8]) -> (PathBuf, String) {
     let path = folder.join("deno.zip");
     let mut zip = zip::ZipWriter::new(File::create(&path).unwrap());
     let options = zip::write::SimpleFileOptions::default().compression_method(zip::CompressionMethod::Stored);
-    zip.start_file(executable(), options).unwrap();
+    zip.start_file(executable_name(), options).unwrap();
     zip.write_all(program).unwrap();
     let mut file = zip.finish().unwrap();
     file.rewind().unwrap();
     let mut sum = Sha256::new();
-    std::io::copy(&mut file_again(&path), &mut sum).unwrap();
+    std::io::copy(&mut reopen_file(&path), &mut sum).unwrap();
     (path, format!("{:x}", sum.finalize()))
 }
 
-fn file_again(path: &Path) -> File {
+fn reopen_file(path: &Path) -> File {
     File::open(path).unwrap()
 }
 
@@ -40,12 +40,12 @@ fn archive_name() -> String {
 }
 
 /// A shell script that says it is a Deno; quick to copy, and as good as a real one until it is to run something.
-fn pretender(version: &str) -> Vec<u8> {
+fn fake_deno(version: &str) -> Vec<u8> {
     format!("#!/bin/sh\necho 'deno {version} (stable, release, test)'\n").into_bytes()
 }
 
 /// A mirror with the given releases, the first of them the newest.
-async fn mirror(folder: &Path, releases: &[&str]) -> Server {
+async fn start_mirror(folder: &Path, releases: &[&str]) -> Server {
     let folder = folder.to_owned();
     let newest = format!("v{}\n", releases[0]);
     let files: Vec<(String, PathBuf, String)> = releases
@@ -53,7 +53,7 @@ async fn mirror(folder: &Path, releases: &[&str]) -> Server {
         .map(|version| {
             let place = folder.join(version);
             std::fs::create_dir(&place).unwrap();
-            let (path, sum) = archive(&place, &pretender(version));
+            let (path, sum) = build_archive(&place, &fake_deno(version));
             (format!("/v{version}/{}", archive_name()), path, sum)
         })
         .collect();
@@ -74,25 +74,25 @@ async fn mirror(folder: &Path, releases: &[&str]) -> Server {
     .await
 }
 
-fn search(server: &Server, cache: &Path, version: &str) -> Search {
+fn mirror_search(server: &Server, cache: &Path, version: &str) -> Search {
     Search {
         source: DenoSource::default(),
-        version: VersionWish::parse(Some(version)).unwrap(),
+        version: VersionRequest::parse(Some(version)).unwrap(),
         download: Some(Source::Mirror { base: server.address.clone() }),
         cache: Some(cache.to_owned()),
-        download_limit: LIMIT,
+        download_limit: TIMEOUT,
     }
 }
 
-fn folders() -> (tempfile::TempDir, tempfile::TempDir) {
+fn temp_dirs() -> (tempfile::TempDir, tempfile::TempDir) {
     (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap())
 }
 
 #[tokio::test]
 async fn concurrent_installs_download_once() {
-    let (files, cache) = folders();
-    let real = super::super::version::version_of(&deno()).await.unwrap();
-    let (path, sum) = archive(files.path(), &std::fs::read(deno()).unwrap());
+    let (files, cache) = temp_dirs();
+    let real = super::super::version::query_version(&deno()).await.unwrap();
+    let (path, sum) = build_archive(files.path(), &std::fs::read(deno()).unwrap());
     let server = Server::start(move |asked| match asked.path.ends_with(".sha256sum") {
         true => Reply::Text(200, sum.clone()),
         false => Reply::File(path.clone()),
@@ -100,13 +100,13 @@ async fn concurrent_installs_download_once() {
     .await;
     // Each with clients and locks of its own, as processes have them.
     let starts = (0..16).map(|_| {
-        let deno = Deno::from(search(&server, cache.path(), &real.to_string()));
+        let deno = Deno::from(mirror_search(&server, cache.path(), &real.to_string()));
         async move { deno.locate().await.unwrap() }
     });
     let found = futures::future::join_all(starts).await;
-    let expected = cache.path().join(format!("deno/v{real}")).join(executable());
+    let expected = cache.path().join(format!("deno/v{real}")).join(executable_name());
     assert!(found.iter().all(|program| *program == expected), "{found:?}");
-    assert_eq!(super::super::version::version_of(&expected).await.unwrap(), real);
+    assert_eq!(super::super::version::query_version(&expected).await.unwrap(), real);
     let archives = server.paths().iter().filter(|path| path.ends_with(".zip")).count();
     assert_eq!(archives, 1);
     let left: Vec<_> =
@@ -116,7 +116,7 @@ async fn concurrent_installs_download_once() {
 
 /// A mirror of one release that sends its archive with a pause before each part.
 async fn slow_mirror(folder: &Path, pause: Duration) -> Server {
-    let (path, sum) = archive(folder, &pretender("2.1.4"));
+    let (path, sum) = build_archive(folder, &fake_deno("2.1.4"));
     Server::start(move |asked| match asked.path.ends_with(".sha256sum") {
         true => Reply::Text(200, sum.clone()),
         false => Reply::Slow(path.clone(), pause),
@@ -126,9 +126,9 @@ async fn slow_mirror(folder: &Path, pause: Duration) -> Server {
 
 #[tokio::test]
 async fn shared_download_outlasts_timeout() {
-    let (files, cache) = folders();
+    let (files, cache) = temp_dirs();
     let server = slow_mirror(files.path(), Duration::from_millis(100)).await;
-    let search = Search { download_limit: Duration::from_secs(2), ..search(&server, cache.path(), "2.1.4") };
+    let search = Search { download_limit: Duration::from_secs(2), ..mirror_search(&server, cache.path(), "2.1.4") };
     // Each provider keeps its shared lock until all of them have Deno.
     let providers = [(); 3].map(|()| Deno::from(search.clone()));
     futures::future::try_join_all(providers.iter().map(Deno::locate)).await.unwrap();
@@ -137,9 +137,9 @@ async fn shared_download_outlasts_timeout() {
 
 #[tokio::test]
 async fn stalled_download_and_lock_time_out() {
-    let (files, cache) = folders();
-    let server = slow_mirror(files.path(), LIMIT).await;
-    let search = Search { download_limit: Duration::from_millis(300), ..search(&server, cache.path(), "2.1.4") };
+    let (files, cache) = temp_dirs();
+    let server = slow_mirror(files.path(), TIMEOUT).await;
+    let search = Search { download_limit: Duration::from_millis(300), ..mirror_search(&server, cache.path(), "2.1.4") };
     let times_out = async || {
         let error = Deno::from(search.clone()).locate().await.unwrap_err().to_string();
         assert!(error.contains("timed out after 300ms without progress"), "{error}");
@@ -152,8 +152,8 @@ async fn stalled_download_and_lock_time_out() {
 
 #[tokio::test]
 async fn server_errors_are_retried() {
-    let (files, cache) = folders();
-    let (archive, sum) = archive(files.path(), &pretender("2.1.4"));
+    let (files, cache) = temp_dirs();
+    let (archive, sum) = build_archive(files.path(), &fake_deno("2.1.4"));
     let statuses = std::sync::Mutex::new([500, 200, 522, 200, 503, 200].into_iter());
     let server = Server::start(move |asked| match statuses.lock().unwrap().next().unwrap() {
         200 if asked.path.ends_with(".txt") => Reply::Text(200, "v2.1.4".to_owned()),
@@ -162,17 +162,17 @@ async fn server_errors_are_retried() {
         status => Reply::Text(status, String::new()),
     })
     .await;
-    Deno::from(search(&server, cache.path(), "")).locate().await.unwrap();
+    Deno::from(mirror_search(&server, cache.path(), "")).locate().await.unwrap();
     assert_eq!(server.paths().len(), 6);
 }
 
 #[tokio::test]
 async fn resolves_exact_range_and_latest_versions() {
-    let (files, cache) = folders();
-    let server = mirror(files.path(), &["2.9.8", "2.4.0"]).await;
-    let base = search(&server, cache.path(), "");
+    let (files, cache) = temp_dirs();
+    let server = start_mirror(files.path(), &["2.9.8", "2.4.0"]).await;
+    let base = mirror_search(&server, cache.path(), "");
     let locate = |version: &str| {
-        let version = VersionWish::parse(Some(version)).unwrap();
+        let version = VersionRequest::parse(Some(version)).unwrap();
         let deno = Deno::from(Search { version, ..base.clone() });
         async move { deno.locate().await.map(|program| program.parent().unwrap().file_name().unwrap().to_owned()) }
     };
@@ -190,20 +190,20 @@ async fn resolves_exact_range_and_latest_versions() {
 
 #[tokio::test]
 async fn rejects_corrupt_truncated_and_missing_archives() {
-    let (files, cache) = folders();
-    let (archive, _) = archive(files.path(), &pretender("2.1.4"));
+    let (files, cache) = temp_dirs();
+    let (archive, _) = build_archive(files.path(), &fake_deno("2.1.4"));
     let server = Server::start(move |asked| match asked.path.as_str() {
         path if path.ends_with(".sha256sum") => Reply::Text(200, "0".repeat(64)),
         path if path.starts_with("/v2.1.4/") => Reply::File(archive.clone()),
-        path if path.starts_with("/v2.1.5/") => Reply::Cut(vec![1; 100]),
+        path if path.starts_with("/v2.1.5/") => Reply::Truncated(vec![1; 100]),
         _ => Reply::Text(404, String::new()),
     })
     .await;
     let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(cache.path())).unwrap();
     let fails = |version: &str| {
-        let wish = VersionWish::parse(Some(version)).unwrap();
+        let wish = VersionRequest::parse(Some(version)).unwrap();
         let installer = &installer;
-        async move { installer.install(&wish, LIMIT).await.unwrap_err() }
+        async move { installer.install(&wish, TIMEOUT).await.unwrap_err() }
     };
     let damaged = fails("2.1.4").await;
     assert!(matches!(damaged, InstallError::Checksum { .. }));
@@ -218,8 +218,8 @@ async fn rejects_corrupt_truncated_and_missing_archives() {
 
 #[tokio::test]
 async fn sends_token_only_to_github() {
-    let (files, cache) = folders();
-    let (archive, sum) = archive(files.path(), &pretender("2.3.1"));
+    let (files, cache) = temp_dirs();
+    let (archive, sum) = build_archive(files.path(), &fake_deno("2.3.1"));
     let address: std::sync::Arc<OnceLock<String>> = std::sync::Arc::default();
     let own = std::sync::Arc::clone(&address);
     let server = Server::start(move |asked| {
@@ -248,7 +248,7 @@ async fn sends_token_only_to_github() {
     let source = Source::GitHub { api: server.address.clone(), token: Some("hunter2".into()) };
     let installer = Installer::new(source, Cache::new(cache.path())).unwrap();
     for (wish, version) in [("v2.3.1", "2.3.1"), (">=2.1, <2.5", "2.4.0"), ("latest", "2.9.0")] {
-        let installed = installer.install(&VersionWish::parse(Some(wish)).unwrap(), LIMIT).await.unwrap();
+        let installed = installer.install(&VersionRequest::parse(Some(wish)).unwrap(), TIMEOUT).await.unwrap();
         assert_eq!(installed.version, Version::parse(version).unwrap(), "{wish}");
     }
     for asked in server.asked.lock().unwrap().iter() {
@@ -259,12 +259,12 @@ async fn sends_token_only_to_github() {
 
 #[tokio::test]
 async fn prunes_old_unused_versions() {
-    let (files, cache) = folders();
-    let server = mirror(files.path(), &["2.9.0", "2.8.0", "2.7.0", "2.6.0", "2.1.0", "2.0.0"]).await;
+    let (files, cache) = temp_dirs();
+    let server = start_mirror(files.path(), &["2.9.0", "2.8.0", "2.7.0", "2.6.0", "2.1.0", "2.0.0"]).await;
     let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(cache.path())).unwrap();
     let mut in_use = Vec::new();
     for version in ["2.0.0", "2.6.0", "2.7.0", "2.8.0", "2.9.0", "2.1.0"] {
-        let installed = installer.install(&VersionWish::parse(Some(version)).unwrap(), LIMIT).await.unwrap();
+        let installed = installer.install(&VersionRequest::parse(Some(version)).unwrap(), TIMEOUT).await.unwrap();
         if version == "2.0.0" {
             in_use.push(installed);
         }
@@ -275,25 +275,25 @@ async fn prunes_old_unused_versions() {
 
 #[tokio::test]
 async fn errors_include_summary_and_hint() {
-    let (files, cache) = folders();
-    let server = mirror(files.path(), &["2.9.0"]).await;
+    let (files, cache) = temp_dirs();
+    let server = start_mirror(files.path(), &["2.9.0"]).await;
     let told = |search: Search| async move {
         let error = Deno::from(search).locate().await.unwrap_err();
         format!("{}: {error}.\n{}", error.summary(), error.advice())
     };
-    let base = search(&server, cache.path(), "");
+    let base = mirror_search(&server, cache.path(), "");
     let program = |name: &str, text: &[u8]| {
         let path = files.path().join(name);
         denobridge_registry_testing::write_executable(&path, text).unwrap();
         Some(path.to_str().unwrap().to_owned())
     };
     let at = |configured| DenoSource { configured, ..DenoSource::default() };
-    let old = Search { source: at(program("old", &pretender("1.46.3"))), ..base.clone() };
+    let old = Search { source: at(program("old", &fake_deno("1.46.3"))), ..base.clone() };
     let other = Search { source: at(program("other", b"#!/bin/sh\necho v22\n")), ..base.clone() };
-    let named = DenoSource { variable: program("named", &pretender("2.1.0")).map(Into::into), ..DenoSource::default() };
-    let named = Search { source: named, version: VersionWish::parse(Some("^2.5")).unwrap(), ..base.clone() };
-    let forbidden = Search { download: None, version: VersionWish::parse(Some("^2.5")).unwrap(), ..base.clone() };
-    let newest = Search { version: VersionWish::parse(Some("^3")).unwrap(), ..base.clone() };
+    let named = DenoSource { variable: program("named", &fake_deno("2.1.0")).map(Into::into), ..DenoSource::default() };
+    let named = Search { source: named, version: VersionRequest::parse(Some("^2.5")).unwrap(), ..base.clone() };
+    let forbidden = Search { download: None, version: VersionRequest::parse(Some("^2.5")).unwrap(), ..base.clone() };
+    let newest = Search { version: VersionRequest::parse(Some("^3")).unwrap(), ..base.clone() };
     let offline = Search { download: Some(Source::Mirror { base: "http://127.0.0.1:1".into() }), ..base.clone() };
     let mut texts = Vec::new();
     for search in [old, other, named, forbidden, newest, offline] {
@@ -323,10 +323,10 @@ async fn errors_include_summary_and_hint() {
 
 #[tokio::test]
 async fn reports_unwritable_cache_folder() {
-    let (files, cache) = folders();
-    let server = mirror(files.path(), &["2.9.0"]).await;
+    let (files, cache) = temp_dirs();
+    let server = start_mirror(files.path(), &["2.9.0"]).await;
     let blocked = cache.path().join("file");
     std::fs::write(&blocked, "").unwrap();
-    let error = Deno::from(search(&server, &blocked, "")).locate().await.unwrap_err();
+    let error = Deno::from(mirror_search(&server, &blocked, "")).locate().await.unwrap_err();
     assert!(matches!(&error, FindError::NotInstalled { reason, .. } if reason.contains("file/deno")), "{error}");
 }

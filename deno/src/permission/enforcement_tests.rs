@@ -12,8 +12,8 @@ use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::json;
 
-use crate::tests::{Bench, deno};
-use crate::version::{MINIMUM, version_of};
+use crate::tests::{PoolFixture, deno};
+use crate::version::{MINIMUM, query_version};
 use crate::{CallOptions, Limits, Permissions, ScriptSpec};
 
 /// Kinds, a target (empty for all targets), and the probed targets that it matches.
@@ -59,7 +59,7 @@ struct Entry {
 
 /// Files, programs, variables and listeners for the script to probe.
 struct Sandbox {
-    bench: Bench,
+    bench: PoolFixture,
     spec: ScriptSpec,
     directory: PathBuf,
     listeners: [TcpListener; 2],
@@ -67,7 +67,7 @@ struct Sandbox {
 
 impl Sandbox {
     fn new(deno: PathBuf) -> Self {
-        let bench = Bench::new(Limits::default());
+        let bench = PoolFixture::new(Limits::default());
         let directory = bench.folder.path().canonicalize().unwrap();
         for folder in ["a", "a/b", "ab"] {
             std::fs::create_dir(directory.join(folder)).unwrap();
@@ -107,7 +107,7 @@ impl Sandbox {
         entries.collect()
     }
 
-    async fn permitted(self, permissions: &Permissions, probes: impl serde::Serialize) -> BTreeSet<String> {
+    async fn permitted_probes(self, permissions: &Permissions, probes: impl serde::Serialize) -> BTreeSet<String> {
         let spec = ScriptSpec { permissions: permissions.clone(), ..self.spec };
         let response =
             self.bench.pool.call(&spec, "probe", &json!({ "probes": probes }), &CallOptions::default()).await;
@@ -117,7 +117,7 @@ impl Sandbox {
     }
 }
 
-fn matched<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> BTreeSet<String> {
+fn matched_probes<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> BTreeSet<String> {
     entries.into_iter().flat_map(|entry| entry.matches.clone()).collect()
 }
 
@@ -134,14 +134,14 @@ async fn check_random_sets(deno: PathBuf, rows: &[Row]) {
         let texts = |entries: &[&Entry]| entries.iter().map(|entry| entry.text.clone()).collect();
         let permissions = Permissions { all, allow: texts(&allow), deny: texts(&deny) };
 
-        let granted = if all { matched(&entries) } else { matched(allow) };
-        let permitted = sandbox.permitted(&permissions, matched(&entries)).await;
-        assert_eq!(permitted, &granted - &matched(deny), "seed {seed}: {permissions:?}");
+        let granted = if all { matched_probes(&entries) } else { matched_probes(allow) };
+        let permitted = sandbox.permitted_probes(&permissions, matched_probes(&entries)).await;
+        assert_eq!(permitted, &granted - &matched_probes(deny), "seed {seed}: {permissions:?}");
     }
 }
 
 fn oldest_deno() -> PathBuf {
-    let default = || denobridge_test_support::project().join(".tools/bin");
+    let default = || denobridge_test_support::project_root().join(".tools/bin");
     let path = std::env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map_or_else(default, PathBuf::from).join("deno-oldest");
     assert!(path.is_file(), "{} is missing: run `cargo xtask tools`", path.display());
     path
@@ -154,13 +154,13 @@ fn permissions(allow: &str, deny: &str) -> Permissions {
 
 #[tokio::test]
 async fn oldest_deno_enforces_random_sets() {
-    assert_eq!(version_of(&oldest_deno()).await.unwrap(), MINIMUM);
+    assert_eq!(query_version(&oldest_deno()).await.unwrap(), MINIMUM);
     check_random_sets(oldest_deno(), EVERY_VERSION).await;
 }
 
 #[tokio::test]
 async fn newest_deno_enforces_random_sets() {
-    let is_recent = version_of(&deno()).await.unwrap() >= semver::Version::new(2, 4, 0);
+    let is_recent = query_version(&deno()).await.unwrap() >= semver::Version::new(2, 4, 0);
     check_random_sets(deno(), &[EVERY_VERSION, if is_recent { SINCE_2_4 } else { &[] }].concat()).await;
 }
 
@@ -175,7 +175,7 @@ async fn shorthands_and_default_grants_respect_denials() {
         (deno(), "", "import=jsr.io", imports, Some("import=esm.sh:443")),
         (deno(), "import=a.test", "import=a.test", imports, None),
     ] {
-        let permitted = Sandbox::new(deno).permitted(&permissions(allow, deny), probes).await;
+        let permitted = Sandbox::new(deno).permitted_probes(&permissions(allow, deny), probes).await;
         assert_eq!(Vec::from_iter(permitted), expected.as_slice(), "allow {allow}, deny {deny}");
     }
 }

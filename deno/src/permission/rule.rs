@@ -48,7 +48,7 @@ impl Rule {
         match self.kind.as_str() {
             "read" | "write" | "ffi" => resolve(directory, inner).starts_with(resolve(directory, outer)),
             "net" | "import" => Endpoint::parse(outer).covers(&Endpoint::parse(inner)),
-            "env" => crate::environment::fits(&fold_case(inner), &fold_case(outer)),
+            "env" => crate::environment::matches_pattern(&fold_case(inner), &fold_case(outer)),
             _ => outer == inner,
         }
     }

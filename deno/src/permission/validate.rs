@@ -7,7 +7,7 @@ use denobridge_core::{Diagnostic, cty};
 use crate::Permissions;
 
 /// The longest file name that common file systems allow, in characters.
-const LONGEST_NAME: usize = 255;
+const MAX_FILE_NAME_CHARS: usize = 255;
 
 /// An entry that would not have the effect that its author intended.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -72,7 +72,7 @@ fn paths_with_comma(targets: &str) -> impl Iterator<Item = &str> {
     let starts = std::iter::once(0).chain(commas.clone().map(|comma| comma + 1));
     starts.zip(commas).flat_map(move |(start, comma)| {
         let name = targets[comma..].split(is_separator).next().unwrap_or_default();
-        let ends = name.char_indices().take(LONGEST_NAME).skip(1).filter(|(_, character)| *character == ',');
+        let ends = name.char_indices().take(MAX_FILE_NAME_CHARS).skip(1).filter(|(_, character)| *character == ',');
         ends.map(|(index, _)| index).chain([name.len()]).map(move |end| &targets[start..comma + end])
     })
 }

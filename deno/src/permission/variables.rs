@@ -8,11 +8,11 @@ use semver::Version;
 
 use super::rule::Rule;
 use crate::Permissions;
-use crate::environment::is_needed;
-use crate::version::version_of;
+use crate::environment::is_required;
+use crate::version::query_version;
 
 /// The oldest Deno that is known to hide denied variables itself.
-const HIDES_VARIABLES: Version = Version::new(2, 4, 0);
+const MIN_VERSION_HIDING_VARIABLES: Version = Version::new(2, 4, 0);
 
 impl Permissions {
     /// Removes denied variables from the environment of an old Deno, except those that Deno itself needs.
@@ -25,7 +25,7 @@ impl Permissions {
         }
         let is_denied = |name: &OsString| {
             let variable = Rule::new("env", Some(&name.to_string_lossy()));
-            !is_needed(name) && denials.iter().any(|denial| denial.covers(&variable, Path::new("")))
+            !is_required(name) && denials.iter().any(|denial| denial.covers(&variable, Path::new("")))
         };
         let denied: Vec<_> = std::env::vars_os()
             .map(|(name, _)| name)
@@ -33,7 +33,9 @@ impl Permissions {
             .filter(is_denied)
             .collect();
         let program = Path::new(deno.get_program());
-        if denied.is_empty() || version_of(program).await.is_ok_and(|version| version >= HIDES_VARIABLES) {
+        if denied.is_empty()
+            || query_version(program).await.is_ok_and(|version| version >= MIN_VERSION_HIDING_VARIABLES)
+        {
             return;
         }
         for name in denied {

@@ -26,19 +26,19 @@ const LIMIT_VARIABLE: &str = "DENOBRIDGE_MAX_DENO_PROCESSES";
 pub(super) const DEFAULT_LIMIT: usize = 24;
 
 /// How often the first queued start checks the processes. No event reports that a process is blocked.
-const POLL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The first queued start exceeds the limit after this time, so constantly busy scripts cannot starve it.
 const MAX_WAIT: Duration = Duration::from_secs(5);
 /// How long a start waits for the process that it replaces to exit.
-const EXIT_WAIT: Duration = Duration::from_millis(500);
+const EXIT_TIMEOUT: Duration = Duration::from_millis(500);
 /// The idle timeout above the limit. It lets consecutive slow calls reuse their processes.
-const SURPLUS_IDLE: Duration = Duration::from_secs(1);
+const SURPLUS_IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 
 static CORES: LazyLock<usize> = LazyLock::new(|| std::thread::available_parallelism().map_or(1, NonZeroUsize::get));
 
 pub(super) struct Budget {
     limit: Option<NonZeroUsize>,
-    members: Mutex<Vec<Member>>,
+    members: Mutex<Vec<TrackedProcess>>,
     /// Admits starts one at a time, in order of arrival.
     queue: tokio::sync::Mutex<()>,
     /// Held by the task that stops processes above the limit.
@@ -47,18 +47,18 @@ pub(super) struct Budget {
 
 /// A counted process. The references are weak, so a process stops counting however it ends.
 #[derive(Clone)]
-struct Member {
+struct TrackedProcess {
     entry: Weak<Entry>,
     activity: Weak<Activity>,
 }
 
 /// A member that still exists.
-struct Resident {
+struct LiveProcess {
     entry: Arc<Entry>,
     activity: Arc<Activity>,
 }
 
-impl Resident {
+impl LiveProcess {
     fn status(&self, now: Instant) -> Status {
         match self.activity.idle_since() {
             Some(since) => Status::Idle(since),
@@ -101,7 +101,7 @@ impl Budget {
                 break None;
             }
             let statuses: Vec<_> = residents.iter().map(|resident| resident.status(now)).collect();
-            match policy::at_limit(limit, &statuses, entry.dormant_since()) {
+            match policy::decide_at_limit(limit, &statuses, entry.dormant_since()) {
                 Decision::Exceed => break None,
                 Decision::Replace(index) => {
                     if let Some(exit) = self.evict(&residents[index]) {
@@ -111,15 +111,15 @@ impl Budget {
                 Decision::Wait => {}
             }
             drop(residents);
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         };
-        self.members().push(Member { entry: Arc::downgrade(entry), activity: Arc::downgrade(&activity) });
+        self.members().push(TrackedProcess { entry: Arc::downgrade(entry), activity: Arc::downgrade(&activity) });
         drop(turn);
         if self.members().len() > limit {
             tokio::spawn(Arc::clone(self).trim(limit));
         }
         if let Some(exit) = replaced {
-            let _ = tokio::time::timeout(EXIT_WAIT, exit).await;
+            let _ = tokio::time::timeout(EXIT_TIMEOUT, exit).await;
         }
         Some(activity)
     }
@@ -130,22 +130,23 @@ impl Budget {
         activities.iter().filter(|activity| activity.needs_cpu(now)).take(*CORES).count() == *CORES
     }
 
-    fn members(&self) -> MutexGuard<'_, Vec<Member>> {
+    fn members(&self) -> MutexGuard<'_, Vec<TrackedProcess>> {
         let mut members = self.members.lock();
         members.retain(|member| member.activity.strong_count() > 0);
         members
     }
 
     /// A snapshot of the processes that the limit applies to.
-    fn unpinned(&self) -> Vec<Resident> {
+    fn unpinned(&self) -> Vec<LiveProcess> {
         let members = self.members().clone();
-        let upgrade =
-            |member: Member| Some(Resident { entry: member.entry.upgrade()?, activity: member.activity.upgrade()? });
+        let upgrade = |member: TrackedProcess| {
+            Some(LiveProcess { entry: member.entry.upgrade()?, activity: member.activity.upgrade()? })
+        };
         members.into_iter().filter_map(upgrade).filter(|resident| !resident.entry.is_pinned()).collect()
     }
 
     /// Stops a process unless it has just received a call. The returned task ends when the process has exited.
-    fn evict(&self, resident: &Resident) -> Option<JoinHandle<()>> {
+    fn evict(&self, resident: &LiveProcess) -> Option<JoinHandle<()>> {
         let exit = resident.entry.evict(&resident.activity)?;
         self.members().retain(|member| member.activity.as_ptr() != Arc::as_ptr(&resident.activity));
         Some(exit)
@@ -156,7 +157,7 @@ impl Budget {
         while self.members().len() > limit {
             let Ok(_only_task) = self.trimming.try_lock() else { return };
             let began = Instant::now();
-            tokio::time::sleep(SURPLUS_IDLE).await;
+            tokio::time::sleep(SURPLUS_IDLE_TIMEOUT).await;
             let mut residents = self.unpinned();
             let surplus = residents.len().saturating_sub(limit);
             residents.retain(|resident| resident.activity.idle_since().is_some_and(|since| since <= began));

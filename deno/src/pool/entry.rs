@@ -7,7 +7,7 @@ mod launch;
 mod tests;
 
 use super::budget::Budget;
-use super::pace::{Pace, Situation};
+use super::scaling::{LoadSnapshot, ScalingStats};
 use super::stamp::Stamp;
 use super::{PoolOptions, ScriptSpec};
 use crate::command::{ConfigurationFile, Location};
@@ -15,7 +15,7 @@ use crate::error::ScriptErrorKind;
 use crate::lock::Lock;
 use crate::log::{LogLevel, LogSink};
 use crate::process::{Phase, Process};
-use crate::release::Prepared;
+use crate::release::PreparedRelease;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::io;
@@ -28,10 +28,10 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-pub use eviction::Pinned;
+pub use eviction::PinGuard;
 
 /// The delay before retrying after an additional process fails to start.
-const AFTER_FAILED_START: Duration = Duration::from_secs(10);
+const START_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// How long file metadata is cached. Reading it costs a tenth of a fast call, and only tests edit scripts this quickly.
 const STAMP_TTL: Duration = if cfg!(test) { Duration::ZERO } else { Duration::from_millis(2) };
@@ -53,7 +53,7 @@ pub(super) struct Entry {
     configuration: ConfigurationFile,
     working_directory: PathBuf,
     /// The settings for a script in a release, from the first start.
-    release: OnceCell<Prepared>,
+    release: OnceCell<PreparedRelease>,
     pool: PoolShared,
     /// Limits concurrency when each call needs a new process.
     fresh: Semaphore,
@@ -63,7 +63,7 @@ pub(super) struct Entry {
     seen: Mutex<Option<(Instant, Stamp)>>,
     /// Whether the latest process requested one call at a time.
     exclusive: AtomicBool,
-    /// Each [`Pinned`] holds a reference.
+    /// Each [`PinGuard`] holds a reference.
     pins: Arc<()>,
     state: Mutex<State>,
 }
@@ -73,7 +73,7 @@ struct State {
     /// The number of pending starts, including those that wait for the budget.
     starting: usize,
     waiters: VecDeque<Waiter>,
-    pace: Pace,
+    pace: ScalingStats,
     no_more_until: Option<Instant>,
     /// The end of the last call.
     last_used: Option<Instant>,
@@ -126,8 +126,8 @@ enum Origin {
 
 impl Lease {
     /// Routes the process's output to `caller`.
-    pub(super) fn serving(mut self, caller: Option<&Arc<dyn LogSink>>) -> Self {
-        self.call = Some(self.process.serve_for(caller));
+    pub(super) fn with_caller_log(mut self, caller: Option<&Arc<dyn LogSink>>) -> Self {
+        self.call = Some(self.process.attach_caller(caller));
         self
     }
 
@@ -173,7 +173,7 @@ impl Entry {
                 slots: Vec::new(),
                 starting: 0,
                 waiters: VecDeque::new(),
-                pace: Pace::new(Instant::now()),
+                pace: ScalingStats::new(Instant::now()),
                 no_more_until: None,
                 last_used: None,
                 next_slot: 0,
@@ -216,7 +216,7 @@ impl Entry {
     }
 
     /// If the script is known to be exclusive, waits until no process runs a call of it.
-    pub(super) async fn turn(&self) -> Result<Option<Lock>, ScriptErrorKind> {
+    pub(super) async fn lock_if_exclusive(&self) -> Result<Option<Lock>, ScriptErrorKind> {
         if !self.exclusive.load(Ordering::Relaxed) {
             return Ok(None);
         }
@@ -238,8 +238,8 @@ impl Entry {
         let (reply, mut lease) = oneshot::channel();
         self.state.lock().waiters.push_back(Waiter { since: Instant::now(), log: caller.cloned(), reply });
         loop {
-            self.pump(current.take().or_else(|| self.stamp().ok()).as_ref());
-            let again = self.state.lock().pace.start() / 2;
+            self.dispatch(current.take().or_else(|| self.stamp().ok()).as_ref());
+            let again = self.state.lock().pace.startup_time() / 2;
             tokio::select! {
                 biased;
                 lease = &mut lease => return lease.unwrap_or(Err(ScriptErrorKind::ShutDown)),
@@ -287,7 +287,7 @@ impl Entry {
             let seen = seen.as_ref().map(|(_, stamp)| stamp);
             let mut state = self.state.lock();
             let calls_wait = !state.waiters.is_empty();
-            state.pace.freed(calls_wait, now);
+            state.pace.record_completion(calls_wait, now);
             state.last_used = Some(now);
             let slot = state.slots.iter_mut().find(|slot| slot.id == id);
             let current = slot.is_none_or(|slot| {
@@ -301,14 +301,14 @@ impl Entry {
             current && !calls_wait
         };
         if !settled {
-            self.pump(self.stamp().ok().as_ref());
+            self.dispatch(self.stamp().ok().as_ref());
         }
     }
 
     /// Assigns free processes to queued calls, stops unusable processes and starts new ones.
     ///
     /// `current` is `None` if the script was deleted, which does not invalidate its processes.
-    fn pump(self: &Arc<Self>, current: Option<&Stamp>) {
+    fn dispatch(self: &Arc<Self>, current: Option<&Stamp>) {
         let now = Instant::now();
         let (mut useless, mut grants) = (Vec::new(), Vec::new());
         {
@@ -322,7 +322,7 @@ impl Entry {
                 let Some(waiter) = state.waiters.pop_front() else { break };
                 grants.push((waiter.reply, self.lease(slot)));
             }
-            for _ in 0..self.wanted(state, is_current, now) {
+            for _ in 0..self.processes_to_start(state, is_current, now) {
                 // Attribute each start to a different queued call, oldest first.
                 let starter = state.waiters.get(state.starting).or(state.waiters.front());
                 let starter = starter.and_then(|waiter| waiter.log.clone());
@@ -339,15 +339,15 @@ impl Entry {
         }
     }
 
-    fn wanted(&self, state: &State, is_current: impl Fn(&Slot) -> bool, now: Instant) -> usize {
+    fn processes_to_start(&self, state: &State, is_current: impl Fn(&Slot) -> bool, now: Instant) -> usize {
         let processes = state.slots.iter().filter(|slot| is_current(slot)).count();
         if self.pool.closed.is_cancelled() || (processes > 0 && state.no_more_until.is_some_and(|until| now < until)) {
             return 0;
         }
         // Outdated processes count towards the limit until their calls finish.
         let outdated = state.slots.len() - processes;
-        let wanted = state.pace.wanted(
-            Situation {
+        let wanted = state.pace.processes_to_start(
+            LoadSnapshot {
                 waiting: state.waiters.len(),
                 longest_wait: state.waiters.front().map_or(Duration::ZERO, |first| now.duration_since(first.since)),
                 processes,
@@ -385,17 +385,17 @@ impl Entry {
                 Ok(None) => {}
                 Ok(Some((stamp, process))) => {
                     process.activity.enter(Phase::Idle, now);
-                    state.pace.started(process.start_time, now);
+                    state.pace.record_startup(process.start_time, now);
                     state.next_slot += 1;
                     let id = state.next_slot;
                     state.slots.push(Slot { id, process: Arc::new(process), stamp, calls: 0, last_used: now });
                     if !std::mem::replace(&mut state.tended, true) {
-                        tokio::spawn(tend(Arc::downgrade(&self), self.pool.clone()));
+                        tokio::spawn(reap_idle_processes(Arc::downgrade(&self), self.pool.clone()));
                     }
                 }
                 // Continue with the existing processes.
                 Err(kind) if state.slots.iter().any(|slot| slot.process.is_usable()) => {
-                    state.no_more_until = Some(now + AFTER_FAILED_START);
+                    state.no_more_until = Some(now + START_RETRY_DELAY);
                     let message = format!("failed to start an additional process: {kind:?}");
                     let log = starter.as_ref().unwrap_or(&self.pool.options.log);
                     log.log(LogLevel::Warning, &self.spec.script, &message);
@@ -410,7 +410,7 @@ impl Entry {
         if self.pool.closed.is_cancelled() {
             self.stop_all();
         } else {
-            self.pump(self.stamp().ok().as_ref());
+            self.dispatch(self.stamp().ok().as_ref());
         }
     }
 
@@ -437,7 +437,7 @@ impl Entry {
     }
 
     /// Stops expired idle processes. Returns the delay until the next check, or `None` if no processes remain.
-    fn end_idle(&self) -> Option<Duration> {
+    fn stop_idle(&self) -> Option<Duration> {
         let idle = self.pool.options.limits.idle;
         let now = Instant::now();
         let mut state = self.state.lock();
@@ -455,7 +455,7 @@ impl Entry {
 }
 
 /// Stops idle processes until none remain.
-async fn tend(entry: Weak<Entry>, pool: PoolShared) {
+async fn reap_idle_processes(entry: Weak<Entry>, pool: PoolShared) {
     let mut pause = pool.options.limits.idle;
     loop {
         tokio::select! {
@@ -463,7 +463,7 @@ async fn tend(entry: Weak<Entry>, pool: PoolShared) {
             () = tokio::time::sleep(pause) => {}
         }
         // Upgrade only briefly, so the pool can be dropped between checks.
-        match entry.upgrade().and_then(|entry| entry.end_idle()) {
+        match entry.upgrade().and_then(|entry| entry.stop_idle()) {
             Some(next) => pause = next,
             None => return,
         }

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 /// The URLs that passed the health check.
-pub(super) type Healthy = Mutex<HashSet<String>>;
+pub(super) type HealthyUrls = Mutex<HashSet<String>>;
 
 impl Pool {
     pub(super) async fn call_remote(
@@ -32,15 +32,15 @@ impl Pool {
         log.add_secrets(&secrets);
         let limit = options.time_limit.or(pool.limits.call);
         let call = async {
-            self.healthy(endpoint).await?;
+            self.ensure_healthy(endpoint).await?;
             endpoint.call(method, params, options, pool.limits.message_bytes).await
         };
         let outcome = tokio::select! {
             biased;
             outcome = call => outcome,
-            () = options.given_up(&log, method) => Err(ScriptErrorKind::Cancelled { grace: options.grace }),
+            () = options.wait_for_cancellation(&log, method) => Err(ScriptErrorKind::Cancelled { grace: options.grace }),
             () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
-            limit = crate::process::expiry(limit) => Err(ScriptErrorKind::CallTimeout {
+            limit = crate::process::wait_for_timeout(limit) => Err(ScriptErrorKind::CallTimeout {
                 limit,
                 of_call: options.time_limit.is_some(),
                 cancelled: options.cancel.is_cancelled(),
@@ -48,11 +48,11 @@ impl Pool {
                 unfinished: None,
             }),
         };
-        outcome.map_err(|kind| explained(kind, &log))
+        outcome.map_err(|kind| refine_error(kind, &log))
     }
 
     /// Checks health before the first call, so an incorrect URL produces a clear error.
-    async fn healthy(&self, endpoint: &Endpoint) -> Result<(), ScriptErrorKind> {
+    async fn ensure_healthy(&self, endpoint: &Endpoint) -> Result<(), ScriptErrorKind> {
         let known = || self.healthy.lock();
         if known().contains(endpoint.address()) {
             return Ok(());
@@ -71,17 +71,17 @@ impl Pool {
     }
 }
 
-fn explained(kind: ScriptErrorKind, log: &ScriptLog) -> ScriptErrorKind {
+fn refine_error(kind: ScriptErrorKind, log: &ScriptLog) -> ScriptErrorKind {
     match kind {
         ScriptErrorKind::Refused { error, .. } if matches!(error.code, 401 | 403) => {
             ScriptErrorKind::NotAdmitted { status: u16::try_from(error.code).unwrap_or_default() }
         }
         ScriptErrorKind::Refused { error, uncaught } => {
-            ScriptErrorKind::Refused { error: Box::new(log.masked_error(*error, &Secrets::default())), uncaught }
+            ScriptErrorKind::Refused { error: Box::new(log.redact_error(*error, &Secrets::default())), uncaught }
         }
         ScriptErrorKind::Unreachable { address, reason, is_remote } => {
             log.write(LogLevel::Debug, &format!("{address} cannot be reached: {reason}"));
-            ScriptErrorKind::Unreachable { address: log.masked(&address), reason: log.masked(&reason), is_remote }
+            ScriptErrorKind::Unreachable { address: log.redact(&address), reason: log.redact(&reason), is_remote }
         }
         other => other,
     }

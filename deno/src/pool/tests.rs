@@ -1,6 +1,6 @@
 //! The pool with real scripts.
 
-use crate::tests::{Bench, Recorded, eventually};
+use crate::tests::{PoolFixture, RecordingLog, eventually};
 use crate::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptErrorKind, ScriptSpec};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::{Watcher, WatcherProgram};
@@ -10,34 +10,34 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-pub(super) async fn call(bench: &Bench, spec: &ScriptSpec, method: &str, params: Value) -> Value {
+pub(super) async fn call(bench: &PoolFixture, spec: &ScriptSpec, method: &str, params: Value) -> Value {
     bench.pool.call(spec, method, &params, &CallOptions::default()).await.unwrap_or_else(|error| panic!("{error}"))
 }
 
-pub(super) async fn pid(bench: &Bench, spec: &ScriptSpec) -> u64 {
+pub(super) async fn pid(bench: &PoolFixture, spec: &ScriptSpec) -> u64 {
     call(bench, spec, "pid", json!({})).await["pid"].as_u64().unwrap()
 }
 
-pub(super) fn pids(answers: &[Value]) -> usize {
+pub(super) fn count_distinct_pids(answers: &[Value]) -> usize {
     answers.iter().map(|answer| answer["pid"].as_u64().unwrap()).collect::<BTreeSet<_>>().len()
 }
 
 #[tokio::test]
 async fn quick_calls_share_one_process() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     // Speed is relative to startup time, so a slow start keeps these calls fast on a busy machine.
     let slow_start =
         include_str!("../tests/testdata/server.ts").replace("let calls = 0;", "let calls = 0;\nawait sleep(4000);");
     let spec = bench.raw_script(&slow_start);
     let answers = join_all((0..200).map(|_| call(&bench, &spec, "pid", json!({})))).await;
-    assert_eq!(pids(&answers), 1);
+    assert_eq!(count_distinct_pids(&answers), 1);
     assert_eq!(bench.pool.process_count(), 1);
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn restarts_script_that_exits_after_call() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = bench.script("case \"once\": setTimeout(() => Deno.exit(0)); return { pid: Deno.pid };");
     let mut answers = Vec::new();
     for _ in 0..5 {
@@ -45,12 +45,12 @@ async fn restarts_script_that_exits_after_call() {
         // A call that reaches an exiting process must fail, because its effect is unknown.
         eventually("its process ends", || bench.pool.usable_count() == 0).await;
     }
-    assert_eq!(pids(&answers), 5);
+    assert_eq!(count_distinct_pids(&answers), 5);
     bench.pool.shutdown().await;
 }
 
 /// A script whose "meet" method blocks until `count` processes are running it.
-pub(super) fn meeting(bench: &Bench) -> ScriptSpec {
+pub(super) fn barrier_script(bench: &PoolFixture) -> ScriptSpec {
     let meets = r#"case "meet": {
       Deno.writeTextFileSync(`here-${Deno.pid}`, "");
       const here = () => [...Deno.readDirSync(".")].filter((entry) => entry.name.startsWith("here-")).length;
@@ -64,28 +64,28 @@ pub(super) fn meeting(bench: &Bench) -> ScriptSpec {
 
 #[tokio::test]
 async fn slow_calls_run_in_parallel() {
-    let bench = Bench::new(Limits::default());
-    let spec = meeting(&bench);
+    let bench = PoolFixture::new(Limits::default());
+    let spec = barrier_script(&bench);
     let answers = join_all((0..10).map(|_| call(&bench, &spec, "meet", json!({ "count": 10 })))).await;
-    assert_eq!(pids(&answers), 10, "one call at a time per process");
+    assert_eq!(count_distinct_pids(&answers), 10, "one call at a time per process");
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn respects_process_limit() {
-    let bench = Bench::new(Limits { processes: 2, ..Limits::default() });
-    let spec = meeting(&bench);
+    let bench = PoolFixture::new(Limits { processes: 2, ..Limits::default() });
+    let spec = barrier_script(&bench);
     let answers = join_all((0..6).map(|_| call(&bench, &spec, "meet", json!({ "count": 2 })))).await;
-    assert_eq!(pids(&answers), 2);
+    assert_eq!(count_distinct_pids(&answers), 2);
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn concurrent_script_receives_calls_in_parallel() {
-    let bench = Bench::new(Limits::default());
-    let spec = gated(&bench, "{ ok: true, concurrent: true }");
+    let bench = PoolFixture::new(Limits::default());
+    let spec = gated_script(&bench, "{ ok: true, concurrent: true }");
     let answers = join_all((0..50).map(|_| call(&bench, &spec, "barrier", json!({ "count": 50 })))).await;
-    assert_eq!(pids(&answers), 1);
+    assert_eq!(count_distinct_pids(&answers), 1);
     // Abandoning one call does not affect the others.
     let options = CallOptions { time_limit: Some(Duration::from_millis(100)), ..CallOptions::default() };
     let (slow, late) = tokio::join!(call(&bench, &spec, "gate", json!({})), async {
@@ -102,7 +102,7 @@ async fn concurrent_script_receives_calls_in_parallel() {
 
 #[tokio::test]
 async fn isolates_fresh_scripts_and_distinct_specs() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = bench.script("");
     let first = pid(&bench, &spec).await;
     assert_eq!(pid(&bench, &spec).await, first);
@@ -118,8 +118,8 @@ async fn isolates_fresh_scripts_and_distinct_specs() {
 
 #[tokio::test]
 async fn edited_script_gets_new_process() {
-    let bench = Bench::new(Limits::default());
-    let spec = gated(&bench, "{ ok: true }");
+    let bench = PoolFixture::new(Limits::default());
+    let spec = gated_script(&bench, "{ ok: true }");
     let first = pid(&bench, &spec).await;
     let slow = call(&bench, &spec, "gate", json!({ "text": "waiting" }));
     let edit = async {
@@ -138,18 +138,18 @@ async fn edited_script_gets_new_process() {
 
 #[tokio::test]
 async fn shuts_down_idle_processes() {
-    let bench = Bench::new(Limits { idle: Duration::from_millis(200), ..Limits::default() });
+    let bench = PoolFixture::new(Limits { idle: Duration::from_millis(200), ..Limits::default() });
     let spec = bench.script("");
     let first = pid(&bench, &spec).await;
     eventually("idle processes end", || bench.pool.process_count() == 0).await;
-    eventually("by themselves", || bench.log.at(LogLevel::Debug).contains(&"script.ts: exited".into())).await;
+    eventually("by themselves", || bench.log.lines_at(LogLevel::Debug).contains(&"script.ts: exited".into())).await;
     assert_ne!(pid(&bench, &spec).await, first);
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn crash_fails_only_its_own_call() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = bench.script("case \"create\": Deno.exit(3);");
     let first = pid(&bench, &spec).await;
     let error = bench.pool.call(&spec, "create", &json!({}), &CallOptions::default()).await.unwrap_err();
@@ -160,7 +160,7 @@ async fn crash_fails_only_its_own_call() {
 
 #[tokio::test]
 async fn cancelled_call_retires_process() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = bench.script("");
     let first = pid(&bench, &spec).await;
 
@@ -188,7 +188,7 @@ async fn cancelled_call_retires_process() {
 
 #[tokio::test]
 async fn startup_failure_fails_all_queued_calls() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = bench.raw_script("await new Promise((r) => setTimeout(r, 300)); throw new Error(\"no\");\n");
     let options = CallOptions::default();
     let params = json!({});
@@ -196,28 +196,28 @@ async fn startup_failure_fails_all_queued_calls() {
     assert!(
         results.iter().all(|result| matches!(result.as_ref().unwrap_err().kind, ScriptErrorKind::EndedAtStart { .. }))
     );
-    assert_eq!(bench.log.at(LogLevel::Debug).iter().filter(|line| line.contains(": starting ")).count(), 1);
+    assert_eq!(bench.log.lines_at(LogLevel::Debug).iter().filter(|line| line.contains(": starting ")).count(), 1);
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn logs_output_at_declared_level() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let says = r#"case "say": for (const level of ["", "<7>", "<6>", "<4>", "<3>"]) console.error(level + "said"); return {};"#;
     let spec = bench.script(says);
     call(&bench, &spec, "say", json!({})).await;
     bench.pool.shutdown().await;
     for level in [LogLevel::Info, LogLevel::Warning, LogLevel::Error] {
-        assert_eq!(bench.log.at(level), ["script.ts: said"], "{level:?}");
+        assert_eq!(bench.log.lines_at(level), ["script.ts: said"], "{level:?}");
     }
-    let debug = bench.log.at(LogLevel::Debug);
+    let debug = bench.log.lines_at(LogLevel::Debug);
     assert_eq!(debug.iter().filter(|line| *line == "script.ts: said").count(), 2, "{debug:?}");
 }
 
 #[tokio::test]
 async fn sdk_console_logs_with_levels() {
-    let bench = Bench::new(Limits::default());
-    let library = denobridge_test_support::project().join("script-sdk/mod.ts");
+    let bench = PoolFixture::new(Limits::default());
+    let library = denobridge_test_support::project_root().join("script-sdk/mod.ts");
     let spec = bench.raw_script(&format!(
         r#"import {{ DatasourceProvider }} from "file://{}";
         new DatasourceProvider({{
@@ -235,15 +235,15 @@ async fn sdk_console_logs_with_levels() {
     ));
     call(&bench, &spec, "read", json!({ "props": {} })).await;
     bench.pool.shutdown().await;
-    assert_eq!(bench.log.at(LogLevel::Info), ["script.ts: found 1 { a: [ 1 ] }", "script.ts: { b: 2 }"]);
-    assert_eq!(bench.log.at(LogLevel::Warning), ["script.ts: careful", "script.ts:   of this"]);
-    assert_eq!(bench.log.at(LogLevel::Error), ["script.ts: broken"]);
-    assert!(bench.log.at(LogLevel::Debug).contains(&"script.ts: looking".to_owned()));
+    assert_eq!(bench.log.lines_at(LogLevel::Info), ["script.ts: found 1 { a: [ 1 ] }", "script.ts: { b: 2 }"]);
+    assert_eq!(bench.log.lines_at(LogLevel::Warning), ["script.ts: careful", "script.ts:   of this"]);
+    assert_eq!(bench.log.lines_at(LogLevel::Error), ["script.ts: broken"]);
+    assert!(bench.log.lines_at(LogLevel::Debug).contains(&"script.ts: looking".to_owned()));
 }
 
 #[tokio::test]
 async fn progress_precedes_response_in_order() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = bench.script(
         "case \"invoke\":
            for (let i = 0; i < 100; i++) send({ method: \"invokeProgress\", params: { message: `step ${i}` } });
@@ -266,7 +266,7 @@ async fn progress_precedes_response_in_order() {
 
 #[tokio::test]
 async fn routes_concurrent_progress_by_request_id() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let text =
         include_str!("../tests/testdata/server.ts").replace("{ ok: true }", "{ ok: true, concurrent: true }").replace(
             "/* CASES */",
@@ -289,35 +289,41 @@ async fn routes_concurrent_progress_by_request_id() {
     };
     let (one, two) = tokio::join!(run("one"), run("two"));
     assert_eq!((one, two), (vec!["one".to_owned()], vec!["two".to_owned()]));
-    assert_eq!(bench.log.at(LogLevel::Info), ["script.ts: lost", "script.ts: lost"]);
+    assert_eq!(bench.log.lines_at(LogLevel::Info), ["script.ts: lost", "script.ts: lost"]);
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn warns_on_duplicate_and_unknown_responses() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let spec = bench.script("case \"create\": send({ id, result: 1 }); send({ id: 77, result: 2 }); return 3;");
     assert_eq!(call(&bench, &spec, "create", json!({})).await, json!(1));
     assert_eq!(call(&bench, &spec, "create", json!({})).await, json!(1));
-    let warnings = bench.log.at(LogLevel::Warning).join("\n");
+    let warnings = bench.log.lines_at(LogLevel::Warning).join("\n");
     assert!(["ID 77", "ID 1"].iter().all(|id| warnings.lines().any(|line| line.ends_with(id))), "{warnings}");
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn kills_script_that_ignores_shutdown() {
-    let bench = Bench::new(Limits { stop: Duration::from_millis(300), ..Limits::default() });
+    let bench = PoolFixture::new(Limits { stop: Duration::from_millis(300), ..Limits::default() });
     let text = include_str!("../tests/testdata/server.ts").replace("Deno.exit(0)", "setInterval(() => {}, 1000)");
     let spec = bench.raw_script(&text);
     let pid = pid(&bench, &spec).await;
     tokio::time::timeout(Duration::from_secs(30), bench.pool.shutdown()).await.unwrap();
     assert!(!std::path::PathBuf::from(format!("/proc/{pid}")).exists());
-    assert!(bench.log.at(LogLevel::Warning).iter().any(|line| line.contains("300ms of \"shutdown\" (`stop_timeout`)")));
+    assert!(
+        bench
+            .log
+            .lines_at(LogLevel::Warning)
+            .iter()
+            .any(|line| line.contains("300ms of \"shutdown\" (`stop_timeout`)"))
+    );
 }
 
 #[tokio::test]
 async fn finds_config_beside_script() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let mut spec = bench.script("case \"create\": return (await import(\"mapped\")).default;");
     let write = |name: &str, text: &str| std::fs::write(bench.folder.path().join(name), text).unwrap();
     write("deno.json", "{\"imports\": {\"mapped\": \"./mapped.ts\"}}");
@@ -333,8 +339,8 @@ async fn finds_config_beside_script() {
 }
 
 /// A bench whose scripts are configured with a region and a token.
-fn configured_bench() -> Bench {
-    let mut bench = Bench::new(Limits::default());
+fn configured_fixture() -> PoolFixture {
+    let mut bench = PoolFixture::new(Limits::default());
     let params = json!({ "config": { "region": "eu" }, "sensitiveConfig": { "token": "canary-token" } });
     let mut secrets = Secrets::default();
     secrets.add_text("canary-token");
@@ -350,7 +356,7 @@ fn configured_bench() -> Bench {
 
 #[tokio::test]
 async fn configures_each_process_once() {
-    let bench = configured_bench();
+    let bench = configured_fixture();
     let spec = bench.script(
         "case \"configure\": told.push(params); return {};
          case \"told\": await sleep(300); return { pid: Deno.pid, told };",
@@ -368,7 +374,7 @@ async fn configures_each_process_once() {
 
 #[tokio::test]
 async fn skips_configure_unless_requested() {
-    let bench = configured_bench();
+    let bench = configured_fixture();
     let spec = bench.script("case \"configure\": Deno.exit(3);");
     pid(&bench, &spec).await;
     bench.pool.shutdown().await;
@@ -376,7 +382,7 @@ async fn skips_configure_unless_requested() {
 
 #[tokio::test]
 async fn configure_error_redacts_secrets() {
-    let bench = configured_bench();
+    let bench = configured_fixture();
     let text = include_str!("../tests/testdata/server.ts")
         .replace("{ ok: true }", "{ ok: true, configure: true }")
         .replace("/* CASES */", "case \"configure\": throw new Error(`${params.sensitiveConfig.token} has expired`);");
@@ -391,73 +397,78 @@ async fn configure_error_redacts_secrets() {
 
 /// A script with three methods. "say" logs `text` and responds after `ms`. "gate" logs `text` and waits for
 /// [`open_gate`]. "barrier" waits until it has been called `count` times.
-fn gated(bench: &Bench, health: &str) -> ScriptSpec {
+fn gated_script(bench: &PoolFixture, health: &str) -> ScriptSpec {
     let cases = r#"case "say": console.error(`<4>${params.text}`); await sleep(params.ms); return { pid: Deno.pid };
     case "gate":
       console.error(`<4>${params.text}`);
       while (!await Deno.stat("open").catch(() => false)) await sleep(10);
       return { pid: Deno.pid };
     case "barrier": for (calls++; calls < params.count;) await sleep(10); return { pid: Deno.pid };"#;
-    let mut spec = bench.raw_script(&bench_script(cases).replace("{ ok: true }", health));
+    let mut spec = bench.raw_script(&script_source(cases).replace("{ ok: true }", health));
     spec.permissions.allow = vec!["read".into()];
     spec
 }
 
-fn open_gate(bench: &Bench) {
+fn open_gate(bench: &PoolFixture) {
     std::fs::write(bench.folder.path().join("open"), "").unwrap();
 }
 
-fn bench_script(cases: &str) -> String {
+fn script_source(cases: &str) -> String {
     include_str!("../tests/testdata/server.ts").replace("/* CASES */", cases)
 }
 
 /// Calls "say" and returns the warnings and process events in the call's log.
-async fn said(bench: &Bench, spec: &ScriptSpec, text: &str, ms: u64) -> (Vec<String>, Vec<String>) {
-    let log = Arc::new(Recorded::default());
+async fn call_and_collect_logs(
+    bench: &PoolFixture,
+    spec: &ScriptSpec,
+    text: &str,
+    ms: u64,
+) -> (Vec<String>, Vec<String>) {
+    let log = Arc::new(RecordingLog::default());
     let options = CallOptions { log: Some(log.clone()), ..CallOptions::default() };
     bench.pool.call(spec, "say", &json!({ "text": text, "ms": ms }), &options).await.unwrap();
-    (log.at(LogLevel::Warning), log.at(LogLevel::Debug))
+    (log.lines_at(LogLevel::Warning), log.lines_at(LogLevel::Debug))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn routes_output_to_call_log() {
-    let bench = Bench::new(Limits::default());
-    let spec = gated(&bench, "{ ok: true }");
+    let bench = PoolFixture::new(Limits::default());
+    let spec = gated_script(&bench, "{ ok: true }");
     // Sequential calls on one process, which responds right after logging.
     let mut starts = 0;
     for index in 0..50 {
-        let (warnings, remarks) = said(&bench, &spec, &format!("quota of {index}"), 0).await;
+        let (warnings, remarks) = call_and_collect_logs(&bench, &spec, &format!("quota of {index}"), 0).await;
         assert_eq!(warnings, [format!("script.ts: quota of {index}")]);
         starts += remarks.iter().filter(|line| line.starts_with("script.ts: starting ")).count();
     }
     assert_eq!(starts, 1, "under the call that it was for");
     // Concurrent calls, which may or may not share a process.
     let texts: Vec<String> = (0..6).map(|index| format!("quota of obj{index}")).collect();
-    let logs = join_all(texts.iter().map(|text| said(&bench, &spec, text, 300))).await;
+    let logs = join_all(texts.iter().map(|text| call_and_collect_logs(&bench, &spec, text, 300))).await;
     for (text, (warnings, _)) in texts.iter().zip(logs) {
         assert_eq!(warnings, [format!("script.ts: {text}")]);
     }
     bench.pool.shutdown().await;
-    assert_eq!(bench.log.at(LogLevel::Warning), [""; 0]);
+    assert_eq!(bench.log.lines_at(LogLevel::Warning), [""; 0]);
 }
 
 #[tokio::test]
 async fn routes_ambiguous_output_to_provider_log() {
-    let bench = Bench::new(Limits::default());
-    let spec = gated(&bench, "{ ok: true, concurrent: true }");
-    assert_eq!(said(&bench, &spec, "alone", 0).await.0, ["script.ts: alone"]);
-    let log = Arc::new(Recorded::default());
+    let bench = PoolFixture::new(Limits::default());
+    let spec = gated_script(&bench, "{ ok: true, concurrent: true }");
+    assert_eq!(call_and_collect_logs(&bench, &spec, "alone", 0).await.0, ["script.ts: alone"]);
+    let log = Arc::new(RecordingLog::default());
     let (params, options) =
         (json!({ "text": "slow" }), CallOptions { log: Some(log.clone()), ..CallOptions::default() });
     let (result, (quick, _)) = tokio::join!(bench.pool.call(&spec, "gate", &params, &options), async {
         log.wait_for("slow").await;
-        let quick = said(&bench, &spec, "quick", 0).await;
+        let quick = call_and_collect_logs(&bench, &spec, "quick", 0).await;
         open_gate(&bench);
         quick
     });
     result.unwrap();
-    let slow = log.at(LogLevel::Warning);
+    let slow = log.lines_at(LogLevel::Warning);
     assert_eq!((slow, quick), (vec!["script.ts: slow".to_owned()], vec![]));
-    assert_eq!(bench.log.at(LogLevel::Warning), ["script.ts: quick"]);
+    assert_eq!(bench.log.lines_at(LogLevel::Warning), ["script.ts: quick"]);
     bench.pool.shutdown().await;
 }

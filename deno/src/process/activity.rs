@@ -32,7 +32,7 @@ impl Activity {
         Self { pid: AtomicU32::new(0), phase: Mutex::new((Phase::Starting, Instant::now())) }
     }
 
-    pub(crate) fn spawned(&self, pid: u32) {
+    pub(crate) fn set_pid(&self, pid: u32) {
         self.pid.store(pid, Ordering::Relaxed);
         self.enter(Phase::Starting, Instant::now());
     }
@@ -82,9 +82,9 @@ fn is_runnable(pid: u32) -> bool {
 mod tests {
     use super::*;
 
-    fn busy(pid: u32, now: Instant) -> Activity {
+    fn busy_activity(pid: u32, now: Instant) -> Activity {
         let activity = Activity::starting();
-        activity.spawned(pid);
+        activity.set_pid(pid);
         activity.enter(Phase::Busy, now);
         activity
     }
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn slow_sleeping_call_is_blocked() {
         let now = Instant::now();
-        let activity = busy(u32::MAX, now);
+        let activity = busy_activity(u32::MAX, now);
         assert!(!activity.is_blocked(now));
         assert!(activity.is_blocked(now + SLOW_CALL));
     }
@@ -101,7 +101,7 @@ mod tests {
     #[cfg(target_os = "linux")]
     fn running_call_is_blocked_when_overdue() {
         let now = Instant::now();
-        let activity = busy(std::process::id(), now);
+        let activity = busy_activity(std::process::id(), now);
         assert!(!activity.is_blocked(now + SLOW_CALL));
         assert!(activity.is_blocked(now + OVERDUE_CALL));
         activity.enter(Phase::Starting, now);

@@ -1,39 +1,41 @@
 //! Decodes a script's output streams into messages and log lines.
 
 use super::shared::Shared;
-use crate::error::{Begun, ScriptErrorKind};
+use crate::error::{PartialResponse, ScriptErrorKind};
 use crate::frames::{Frame, Framer};
-use crate::log::Levels;
+use crate::log::LevelParser;
 use crate::message;
 use crate::stderr::Lines;
 use std::sync::Arc;
 
 /// A decoder for JSON-RPC messages of at most `limit` bytes.
-pub(super) fn messages(shared: Arc<Shared>, limit: usize) -> impl FnMut(&Shared, &[u8]) {
-    let mut framer = Framer::new(limit).awaiting(move |value| shared.awaits(value));
+pub(super) fn message_decoder(shared: Arc<Shared>, limit: usize) -> impl FnMut(&Shared, &[u8]) {
+    let mut framer = Framer::new(limit).with_response_predicate(move |value| shared.is_pending_response(value));
     move |shared, bytes| {
         if !bytes.is_empty() {
             framer.push(bytes).into_iter().for_each(|frame| dispatch(frame, shared, limit));
-            return shared.set_unfinished(unfinished(&framer));
+            return shared.set_partial_response(partial_response(&framer));
         }
         // Report a response that EOF truncated as incomplete rather than malformed.
-        let truncated = unfinished(&framer);
+        let truncated = partial_response(&framer);
         let mut frames = framer.finish();
-        frames.retain(|frame| truncated.is_none() || !matches!(frame, Frame::Broken { .. }));
-        shared.set_unfinished(truncated);
+        frames.retain(|frame| truncated.is_none() || !matches!(frame, Frame::Malformed { .. }));
+        shared.set_partial_response(truncated);
         frames.into_iter().for_each(|frame| dispatch(frame, shared, limit));
     }
 }
 
-fn unfinished(framer: &Framer) -> Option<Box<Begun>> {
-    framer.unfinished().map(|excerpt| Box::new(Begun { excerpt, object: framer.unfinished_object() }))
+fn partial_response(framer: &Framer) -> Option<Box<PartialResponse>> {
+    framer.partial_excerpt().map(|excerpt| Box::new(PartialResponse { excerpt, object: framer.partial_object_id() }))
 }
 
 fn dispatch(frame: Frame, shared: &Shared, limit: usize) {
     match frame {
-        Frame::Value(value) => message::messages(value).into_iter().for_each(|message| shared.message(message)),
-        Frame::Stray(line) => shared.stray(&line),
-        Frame::Broken { line, reason, head, object } => shared.broken(&line, reason, &head, object),
+        Frame::Value(value) => {
+            message::parse_messages(value).into_iter().for_each(|message| shared.handle_message(message))
+        }
+        Frame::Stray(line) => shared.handle_stray_line(&line),
+        Frame::Malformed { line, reason, head, object } => shared.handle_malformed(&line, reason, &head, object),
         Frame::TooLarge { object } => {
             shared.close(ScriptErrorKind::TooLarge { limit, object: object.map(Into::into) });
             shared.kill();
@@ -42,12 +44,12 @@ fn dispatch(frame: Frame, shared: &Shared, limit: usize) {
 }
 
 /// A decoder for log output.
-pub(super) fn log_lines() -> impl FnMut(&Shared, &[u8]) {
-    let (mut lines, mut levels) = (Lines::default(), Levels::default());
+pub(super) fn log_decoder() -> impl FnMut(&Shared, &[u8]) {
+    let (mut lines, mut levels) = (Lines::default(), LevelParser::default());
     move |shared, bytes| {
         for line in lines.push(bytes) {
-            let (level, text) = levels.of(&line);
-            shared.stderr_line(level, text);
+            let (level, text) = levels.parse_line(&line);
+            shared.handle_stderr_line(level, text);
         }
     }
 }

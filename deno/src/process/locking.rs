@@ -6,8 +6,8 @@ use serde_json::Value;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio_util::sync::CancellationToken;
 
-use super::expiry;
 use super::shared::Shared;
+use super::wait_for_timeout;
 use crate::lock::Lock;
 use crate::message;
 
@@ -30,7 +30,7 @@ pub(super) async fn serve_until_timeout(
         let began = Instant::now();
         let LockRequest { id, key } = tokio::select! {
             Some(request) = requests.recv() => request,
-            _ = expiry(left) => return limit.unwrap_or_default(),
+            _ = wait_for_timeout(left) => return limit.unwrap_or_default(),
         };
         left = left.map(|left| left.saturating_sub(began.elapsed()));
         let outcome = match &held {
@@ -46,8 +46,8 @@ pub(super) async fn serve_until_timeout(
             },
         };
         shared.session.outbox.send(match outcome {
-            Ok(()) => message::response(&id, None),
-            Err(reason) => message::failure(&id, &reason),
+            Ok(()) => message::encode_response(&id, None),
+            Err(reason) => message::encode_error(&id, &reason),
         });
     }
 }

@@ -2,7 +2,7 @@
 
 use super::ProgressSink;
 use super::locking::LockRequest;
-use crate::error::{Begun, Exit, Output, ScriptErrorKind};
+use crate::error::{Exit, Output, PartialResponse, ScriptErrorKind};
 use crate::log::LogLevel;
 use crate::message::{self, Message, RpcError};
 use crate::object_id::{self, ReportedId};
@@ -30,21 +30,21 @@ pub(super) struct Shared {
     /// Recent stdout lines that were not responses.
     stray: Tail,
     /// A partially received response.
-    unfinished: Mutex<Option<Box<Begun>>>,
+    unfinished: Mutex<Option<Box<PartialResponse>>>,
 }
 
 /// The receivers of a call's notifications.
 #[derive(Default)]
-pub(super) struct Pending {
+pub(super) struct PendingCall {
     pub(super) progress: Option<ProgressSink>,
     pub(super) reported_id: Option<ReportedId>,
     pub(super) locks: Option<UnboundedSender<LockRequest>>,
 }
 
 /// The cancellation notification, named as in the Language Server Protocol.
-const CANCEL: &str = "$/cancelRequest";
+const CANCEL_METHOD: &str = "$/cancelRequest";
 /// The number of stray lines that an error shows.
-const STRAY_LINES: u64 = 8;
+const MAX_STRAY_LINES: u64 = 8;
 /// The maximum length of quoted output, in characters.
 const EXCERPT_LENGTH: usize = 200;
 const UNKNOWN_EXIT: Exit = Exit { code: None, signal: None };
@@ -52,7 +52,7 @@ const UNKNOWN_EXIT: Exit = Exit { code: None, signal: None };
 impl Protocol for Shared {
     type Response = Value;
     type Error = ScriptErrorKind;
-    type Context = Pending;
+    type Context = PendingCall;
 
     const FIRST_ID: u64 = 0;
     const REQUIRES_STDIN: bool = false;
@@ -69,7 +69,7 @@ impl Protocol for Shared {
 
     fn exited(&self, status: Option<ExitStatus>) {
         let exit = status.map_or(UNKNOWN_EXIT, Exit::from);
-        self.close(ScriptErrorKind::Ended { exit, output: self.output(), unfinished: self.unfinished() });
+        self.close(ScriptErrorKind::Ended { exit, output: self.output(), unfinished: self.partial_response() });
     }
 }
 
@@ -87,10 +87,10 @@ impl Shared {
         &self,
         method: &str,
         params: &Value,
-        pending: Pending,
+        pending: PendingCall,
     ) -> Result<Call<'_, Self>, ScriptErrorKind> {
-        let call = Call::send(self, pending, |id| message::request(id, method, params).into())?;
-        if call.sent { Ok(call) } else { Err(self.why_ended()) }
+        let call = Call::send(self, pending, |id| message::encode_request(id, method, params).into())?;
+        if call.sent { Ok(call) } else { Err(self.close_reason()) }
     }
 
     /// Logs a recoverable protocol error.
@@ -104,7 +104,7 @@ impl Shared {
     }
 
     /// Waits until the process is reaped and its pending calls have failed.
-    pub(super) async fn ended(&self) -> Exit {
+    pub(super) async fn wait_for_exit(&self) -> Exit {
         self.session.wait().await.map_or(UNKNOWN_EXIT, Exit::from)
     }
 
@@ -119,30 +119,36 @@ impl Shared {
         calls.close(error.without_object());
     }
 
-    pub(super) fn why_ended(&self) -> ScriptErrorKind {
+    pub(super) fn close_reason(&self) -> ScriptErrorKind {
         self.session.calls().closed().cloned().unwrap_or(ScriptErrorKind::ShutDown)
     }
 
-    pub(super) fn timed_out(&self, limit: Duration, of_call: bool, cancelled: bool) -> ScriptErrorKind {
-        ScriptErrorKind::CallTimeout { limit, of_call, cancelled, output: self.output(), unfinished: self.unfinished() }
+    pub(super) fn timeout_error(&self, limit: Duration, of_call: bool, cancelled: bool) -> ScriptErrorKind {
+        ScriptErrorKind::CallTimeout {
+            limit,
+            of_call,
+            cancelled,
+            output: self.output(),
+            unfinished: self.partial_response(),
+        }
     }
 
     pub(super) fn output(&self) -> Box<Output> {
-        Box::new(Output { stderr: self.stderr.all(), stdout: self.stray.last(STRAY_LINES) })
+        Box::new(Output { stderr: self.stderr.all(), stdout: self.stray.last(MAX_STRAY_LINES) })
     }
 
-    fn unfinished(&self) -> Option<Box<Begun>> {
+    fn partial_response(&self) -> Option<Box<PartialResponse>> {
         let mut begun = self.unfinished.lock().clone()?;
-        begun.excerpt = self.log.masked(&begun.excerpt);
+        begun.excerpt = self.log.redact(&begun.excerpt);
         Some(begun)
     }
 
-    pub(super) fn set_unfinished(&self, begun: Option<Box<Begun>>) {
+    pub(super) fn set_partial_response(&self, begun: Option<Box<PartialResponse>>) {
         *self.unfinished.lock() = begun;
     }
 
-    pub(super) fn stderr_line(&self, level: LogLevel, line: &str) {
-        for piece in stderr::pieces(&self.log.masked(line)) {
+    pub(super) fn handle_stderr_line(&self, level: LogLevel, line: &str) {
+        for piece in stderr::split_chunks(&self.log.redact(line)) {
             self.log.write(level, piece);
             self.stderr.push(piece.to_owned());
         }
@@ -150,7 +156,7 @@ impl Shared {
 
     /// Redacts and truncates output for use in a message.
     pub(super) fn excerpt(&self, text: &str) -> String {
-        let mut text = self.log.masked(text);
+        let mut text = self.log.redact(text);
         if let Some((cut, _)) = text.char_indices().nth(EXCERPT_LENGTH) {
             text.replace_range(cut.., "…");
         }
@@ -158,80 +164,80 @@ impl Shared {
     }
 
     /// Logs a stdout line that is not a message. No call fails, because its response can still arrive.
-    pub(super) fn stray(&self, line: &str) {
+    pub(super) fn handle_stray_line(&self, line: &str) {
         let line = self.excerpt(line);
         self.warn(&format!("ignoring non-JSON-RPC output on stdout: {line}"));
         self.stray.push(line);
     }
 
     /// Fails the call whose ID appears in a malformed message, or else all pending calls.
-    pub(super) fn broken(&self, line: &str, reason: String, head: &str, object: Option<String>) {
-        let line = self.log.masked(line);
+    pub(super) fn handle_malformed(&self, line: &str, reason: String, head: &str, object: Option<String>) {
+        let line = self.log.redact(line);
         self.warn(&format!("malformed message on stdout ({reason}): {line}"));
         let error = ScriptErrorKind::BrokenAnswer { line, reason, object: object.map(Into::into) };
         self.retired.store(true, SeqCst);
         let mut calls = self.session.calls();
-        match id_in(head).filter(|id| calls.get(*id).is_some()).or(calls.only()) {
+        match extract_request_id(head).filter(|id| calls.get(*id).is_some()).or(calls.only()) {
             Some(id) => _ = calls.complete(id, Err(error)),
             None => calls.fail_all(&error.without_object()),
         }
     }
 
     /// Whether `value` is the response to a pending call.
-    pub(super) fn awaits(&self, value: &Value) -> bool {
-        message::answered(value).is_some_and(|id| self.session.calls().get(id).is_some())
+    pub(super) fn is_pending_response(&self, value: &Value) -> bool {
+        message::response_id(value).is_some_and(|id| self.session.calls().get(id).is_some())
     }
 
-    pub(super) fn message(&self, message: Message) {
+    pub(super) fn handle_message(&self, message: Message) {
         match message {
-            Message::Response { id, outcome } => self.respond(id, outcome),
-            Message::Call { id, method, params } => self.called(id.as_ref(), &method, &params),
-            Message::Other(value) => self.stray(&value.to_string()),
+            Message::Response { id, outcome } => self.handle_response(id, outcome),
+            Message::Call { id, method, params } => self.handle_call(id.as_ref(), &method, &params),
+            Message::Other(value) => self.handle_stray_line(&value.to_string()),
         }
     }
 
-    fn respond(&self, id: Option<u64>, outcome: Result<Value, RpcError>) {
+    fn handle_response(&self, id: Option<u64>, outcome: Result<Value, RpcError>) {
         // An error without an ID means that the script could not parse a request. With several calls pending, guessing
         // which one could lose a response that is still to come.
         let Some(id) = id.or_else(|| self.session.calls().only().filter(|_| outcome.is_err())) else {
             return self.warn("ignoring response without a request ID");
         };
-        if !self.session.calls().complete(id, outcome.map_err(ScriptErrorKind::refused)) {
+        if !self.session.calls().complete(id, outcome.map_err(ScriptErrorKind::from_rpc_error)) {
             self.warn(&format!("ignoring response with unknown request ID {id}"));
             self.stray.push(format!("(response with unknown request ID {id})"));
         }
     }
 
     /// Handles a notification from the script, and responds if it was sent as a request.
-    fn called(&self, id: Option<&Value>, method: &str, params: &Value) {
+    fn handle_call(&self, id: Option<&Value>, method: &str, params: &Value) {
         let mut unknown = None;
         match (method, id) {
-            ("invokeProgress", _) => self.progress(params),
-            ("reportId", _) => self.report_id(params),
-            ("lock", Some(id)) => return self.lock(id, params),
+            ("invokeProgress", _) => self.handle_progress(params),
+            ("reportId", _) => self.handle_report_id(params),
+            ("lock", Some(id)) => return self.handle_lock(id, params),
             _ => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
                 unknown = Some(method);
             }
         }
         if let Some(id) = id {
-            self.session.outbox.send(message::response(id, unknown));
+            self.session.outbox.send(message::encode_response(id, unknown));
         }
     }
 
     /// Passes the request to its call, which responds once it holds the lock.
-    fn lock(&self, id: &Value, params: &Value) {
+    fn handle_lock(&self, id: &Value, params: &Value) {
         let call = params.get("requestId").and_then(message::read_id);
         let locks = call.and_then(|call| self.session.calls().get(call)?.locks.clone());
         let request = params["key"].as_str().map(|key| LockRequest { id: id.clone(), key: key.to_owned() });
         if locks.zip(request).is_none_or(|(locks, request)| locks.send(request).is_err()) {
             let reason = "`lock` requires a string `key` and the `requestId` of a running call";
-            self.session.outbox.send(message::failure(id, reason));
+            self.session.outbox.send(message::encode_error(id, reason));
         }
     }
 
     /// Never guesses the call: a resource that stored another one's ID would later delete the wrong object.
-    fn report_id(&self, params: &Value) {
+    fn handle_report_id(&self, params: &Value) {
         let Some(id) = params.get("id").and_then(object_id::parse) else {
             return self.log.warn("ignored `reportId`: `id` must be a non-empty string or a number");
         };
@@ -245,17 +251,17 @@ impl Shared {
         drop(calls);
         match receiver {
             Some(receiver) => receiver.set(id),
-            None => self.log.warn(&self.log.masked(&format!(
+            None => self.log.warn(&self.log.redact(&format!(
                 "ignored `reportId` for {id:?}: `requestId` does not identify a running \"create\" call"
             ))),
         }
     }
 
     /// Routes progress by the optional `requestId`, which concurrent scripts must set.
-    fn progress(&self, params: &Value) {
+    fn handle_progress(&self, params: &Value) {
         let text = match params.get("message") {
-            Some(Value::String(text)) => self.log.masked(text),
-            Some(other) => self.log.masked(&other.to_string()),
+            Some(Value::String(text)) => self.log.redact(text),
+            Some(other) => self.log.redact(&other.to_string()),
             None => return,
         };
         let calls = self.session.calls();
@@ -288,7 +294,7 @@ impl InFlight<'_> {
     /// Sends the cancellation notification if the script supports it. The script may still respond.
     pub(super) fn notify_cancelled(&self) {
         if let Some(id) = self.id.filter(|_| self.shared.supports_cancel.load(SeqCst)) {
-            self.shared.session.outbox.send(message::notification(CANCEL, &json!({ "id": id })));
+            self.shared.session.outbox.send(message::encode_notification(CANCEL_METHOD, &json!({ "id": id })));
         }
     }
 }
@@ -309,7 +315,7 @@ impl Drop for InFlight<'_> {
 }
 
 /// Extracts the request ID from the start of a malformed message.
-fn id_in(head: &str) -> Option<u64> {
+fn extract_request_id(head: &str) -> Option<u64> {
     let (_, after) = head.split_once("\"id\"")?;
     let digits = after.trim_start().strip_prefix(':')?.trim_start().trim_start_matches('"');
     let end = digits.find(|character: char| !character.is_ascii_digit()).unwrap_or(digits.len());

@@ -20,7 +20,7 @@ use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
 
-pub use prepare::Prepared;
+pub use prepare::PreparedRelease;
 
 /// The file with the [`Descriptor`].
 pub const DESCRIPTOR: &str = "denobridge-release.json";
@@ -83,17 +83,17 @@ impl ReleaseFolder {
         match fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?)) {
             Ok(descriptor) => Ok(Some(descriptor)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(damaged(&path, &error)),
+            Err(error) => Err(read_error(&path, &error)),
         }
     }
 }
 
-fn damaged(path: &Path, error: &io::Error) -> io::Error {
+fn read_error(path: &Path, error: &io::Error) -> io::Error {
     io::Error::other(format!("failed to read {}: {error}\nhint: install the provider again", path.display()))
 }
 
 /// Creates a temporary folder that other users cannot access.
-pub fn private_folder() -> io::Result<tempfile::TempDir> {
+pub fn create_private_folder() -> io::Result<tempfile::TempDir> {
     let mut builder = tempfile::Builder::new();
     #[cfg(unix)]
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
@@ -101,7 +101,7 @@ pub fn private_folder() -> io::Result<tempfile::TempDir> {
 }
 
 /// The files in `folder` and its subfolders, as sorted relative paths. A missing folder has none.
-pub fn files_in(folder: &Path) -> io::Result<Vec<PathBuf>> {
+pub fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let mut pending = Vec::from_iter(folder.is_dir().then(PathBuf::new));
     while let Some(subfolder) = pending.pop() {

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
-use super::{BUNDLED_CACHE, CONFIG, LOCK, NPM_REGISTRY_HOST, ReleaseFolder, Standalone, damaged, files_in};
+use super::{BUNDLED_CACHE, CONFIG, LOCK, NPM_REGISTRY_HOST, ReleaseFolder, Standalone, list_files, read_error};
 use crate::command::{ConfigurationFile, Location};
 use crate::imports::Imports;
 use crate::install::CACHE_VARIABLE;
@@ -22,11 +22,11 @@ use crate::install::CACHE_VARIABLE;
 const NPM_REGISTRY_VARIABLE: &str = "NPM_CONFIG_REGISTRY";
 
 /// The replacement for an unusable cache, which all scripts share. The lock also keeps them from copying the same files.
-static TEMPORARY: Mutex<Weak<TempDir>> = Mutex::new(Weak::new());
+static TEMPORARY_CACHE: Mutex<Weak<TempDir>> = Mutex::new(Weak::new());
 
 /// The settings with which Deno runs the scripts of a release. Must outlive the Deno processes.
 #[derive(Debug)]
-pub struct Prepared {
+pub struct PreparedRelease {
     /// Replaces the requested configuration.
     pub configuration: ConfigurationFile,
     /// Replaces [`Imports::flags`].
@@ -44,7 +44,7 @@ impl ReleaseFolder {
         configuration: &ConfigurationFile,
         scripts: &[Location],
         cache: Option<PathBuf>,
-    ) -> io::Result<Prepared> {
+    ) -> io::Result<PreparedRelease> {
         let (deno, configuration, scripts) = (deno.to_owned(), configuration.clone(), scripts.to_vec());
         tokio::task::spawn_blocking(move || self.prepare_blocking(&deno, &configuration, &scripts, cache)).await?
     }
@@ -55,8 +55,8 @@ impl ReleaseFolder {
         configuration: &ConfigurationFile,
         scripts: &[Location],
         cache: Option<PathBuf>,
-    ) -> io::Result<Prepared> {
-        let mut prepared = Prepared {
+    ) -> io::Result<PreparedRelease> {
+        let mut prepared = PreparedRelease {
             configuration: ConfigurationFile::File(self.root.join(CONFIG)),
             flags: vec!["--node-modules-dir=none".into(), "--vendor=false".into()],
             environment: Vec::new(),
@@ -68,7 +68,7 @@ impl ReleaseFolder {
             prepared.flags.push("--frozen=false".into());
             Some(self.root.join(LOCK))
         } else {
-            prepared.configuration = self.own_configuration(configuration, scripts);
+            prepared.configuration = self.fallback_configuration(configuration, scripts);
             let imports = Imports::new(&prepared.configuration, None, scripts);
             prepared.flags.extend(imports.import_map_flags()?);
             imports.project().active_lock_file().filter(|lock| lock.starts_with(&self.root))
@@ -77,7 +77,7 @@ impl ReleaseFolder {
             prepared.flags.push("--no-lock".into());
             return Ok(prepared);
         };
-        let lock = fs::read(&lock).map_err(|error| damaged(&lock, &error))?;
+        let lock = fs::read(&lock).map_err(|error| read_error(&lock, &error))?;
         let standalone = descriptor.and_then(|descriptor| descriptor.standalone);
         let name = copy_name(&lock, deno, standalone.as_ref());
         let copy;
@@ -93,7 +93,7 @@ impl ReleaseFolder {
     }
 
     /// The configuration of a release without a descriptor. Discovery must not reach the consumer's project.
-    fn own_configuration(&self, requested: &ConfigurationFile, scripts: &[Location]) -> ConfigurationFile {
+    fn fallback_configuration(&self, requested: &ConfigurationFile, scripts: &[Location]) -> ConfigurationFile {
         if *requested != ConfigurationFile::Discovered {
             return requested.clone();
         }
@@ -107,7 +107,7 @@ impl ReleaseFolder {
         name: &str,
         lock: &[u8],
     ) -> io::Result<(PathBuf, Option<Arc<TempDir>>)> {
-        let mut shared = TEMPORARY.lock();
+        let mut shared = TEMPORARY_CACHE.lock();
         if let Some(copy) = cache.map(|cache| cache.join("releases").join(name))
             && self.copy_to(&copy, lock).is_ok()
         {
@@ -120,7 +120,8 @@ impl ReleaseFolder {
                 self.root.display()
             ))
         };
-        let temporary = shared.upgrade().map_or_else(|| super::private_folder().map(Arc::new), Ok).map_err(failed)?;
+        let temporary =
+            shared.upgrade().map_or_else(|| super::create_private_folder().map(Arc::new), Ok).map_err(failed)?;
         *shared = Arc::downgrade(&temporary);
         let copy = temporary.path().join(name);
         self.copy_to(&copy, lock).map_err(failed)?;
@@ -133,7 +134,7 @@ impl ReleaseFolder {
         // Deno adds the URLs of the machine's npm registry to the copy, and rejects them once the registry changes.
         write_if_changed(&copy.join(LOCK), lock)?;
         let bundled = self.root.join(BUNDLED_CACHE);
-        for file in files_in(&bundled)? {
+        for file in list_files(&bundled)? {
             let (from, to) = (bundled.join(&file), copy.join(&file));
             if size(&from) != size(&to) {
                 fs::create_dir_all(to.parent().unwrap_or(copy))?;

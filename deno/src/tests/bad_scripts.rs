@@ -1,14 +1,14 @@
 //! Misbehaving scripts and the exact errors that users see.
 
 use crate::error::ScriptError;
-use crate::tests::Bench;
+use crate::tests::PoolFixture;
 use crate::{CallOptions, Limits, LogLevel, ScriptSpec};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
 
 struct Outcome {
-    bench: Bench,
+    bench: PoolFixture,
     result: Result<Value, ScriptError>,
 }
 
@@ -16,7 +16,7 @@ fn limits() -> Limits {
     Limits { call: Some(Duration::from_secs(60)), ..Limits::default() }
 }
 
-async fn run(bench: Bench, spec: ScriptSpec, method: &str) -> Outcome {
+async fn run(bench: PoolFixture, spec: ScriptSpec, method: &str) -> Outcome {
     let result = bench.pool.call(&spec, method, &json!({}), &CallOptions::default()).await;
     // Leave no process behind, whatever the result.
     bench.pool.shutdown().await;
@@ -24,21 +24,21 @@ async fn run(bench: Bench, spec: ScriptSpec, method: &str) -> Outcome {
 }
 
 async fn run_raw(text: &str) -> Outcome {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let spec = bench.raw_script(text);
     run(bench, spec, "create").await
 }
 
 async fn run_case(cases: &str) -> Outcome {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let spec = bench.script(cases);
     run(bench, spec, "create").await
 }
 
 /// The error of a script that writes output and then hangs. Retries with longer timeouts until the error quotes output.
-async fn timeout_error(limits: impl Fn(Duration) -> Limits, script: impl Fn(&Bench) -> ScriptSpec) -> String {
+async fn timeout_error(limits: impl Fn(Duration) -> Limits, script: impl Fn(&PoolFixture) -> ScriptSpec) -> String {
     for limit in [300, 1500, 30_000].map(Duration::from_millis) {
-        let bench = Bench::new(limits(limit));
+        let bench = PoolFixture::new(limits(limit));
         let spec = script(&bench);
         let message = run(bench, spec, "create").await.message();
         if message.contains(":\n  ") {
@@ -55,13 +55,13 @@ impl Outcome {
     }
 
     fn warnings(&self) -> Vec<String> {
-        self.bench.log.at(LogLevel::Warning)
+        self.bench.log.lines_at(LogLevel::Warning)
     }
 }
 
 #[tokio::test]
 async fn script_missing() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let spec = bench.spec();
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.message(), @r#"
@@ -72,7 +72,7 @@ async fn script_missing() {
 
 #[tokio::test]
 async fn deno_missing() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let mut spec = bench.script("");
     spec.deno = Path::new("/nonexistent/deno").into();
     let outcome = run(bench, spec, "create").await;
@@ -122,7 +122,7 @@ async fn immediate_exit() {
 
 #[tokio::test]
 async fn unknown_permission() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let mut spec = bench.script("");
     spec.permissions.allow.push("fly".into());
     let outcome = run(bench, spec, "create").await;
@@ -147,7 +147,7 @@ async fn http_script_without_health_route() {
 
 #[tokio::test]
 async fn failed_health_check() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let spec = bench.raw_script(&include_str!("testdata/server.ts").replace("{ ok: true }", "{ ok: \"yes\" }"));
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.message(), @r#"
@@ -229,7 +229,7 @@ async fn invalid_json() {
 
 #[tokio::test]
 async fn stray_output_logs_warning() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let server = include_str!("testdata/server.ts")
         .replace("/* CASES */", "case \"create\": console.log(\"creating\"); console.log({ a: 1 }); return 1;");
     let spec = bench.raw_script(&format!("console.log(\"hello\");\n{server}"));
@@ -286,7 +286,7 @@ async fn ten_megabyte_response() {
 
 #[tokio::test]
 async fn response_exceeds_size_limit() {
-    let bench = Bench::new(Limits { message_bytes: 1 << 20, ..limits() });
+    let bench = PoolFixture::new(Limits { message_bytes: 1 << 20, ..limits() });
     let spec = bench.script("case \"create\": return \"x\".repeat(2 << 20);");
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.message(), @r#"
@@ -300,7 +300,7 @@ async fn long_stderr_lines_do_not_block() {
     let outcome = run_case("case \"create\": console.error(\"x\".repeat(1 << 20)); return 1;").await;
     assert_eq!(*outcome.result.as_ref().unwrap(), json!(1));
     let logged: usize =
-        outcome.bench.log.at(LogLevel::Debug).iter().filter(|line| line.contains("xxx")).map(String::len).sum();
+        outcome.bench.log.lines_at(LogLevel::Debug).iter().filter(|line| line.contains("xxx")).map(String::len).sum();
     assert!(logged > 1 << 20);
 }
 
@@ -352,7 +352,7 @@ async fn exit_during_call() {
 #[tokio::test]
 async fn stdout_closed() {
     // A Deno script cannot really close its output, so a shell plays Deno: `sh run …` runs the file "run".
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let mut spec = bench.script("");
     let answers = "read line; echo '{\"id\":0,\"result\":{\"ok\":true}}'; read line; exec 1>&-; sleep 60";
     std::fs::write(bench.folder.path().join("run"), answers).unwrap();
@@ -394,7 +394,7 @@ async fn permission_denied_at_startup() {
 
 #[tokio::test]
 async fn errors_redact_secrets() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let spec = bench.script(
         "case \"create\":
            console.error(\"debug\", params.password);
@@ -407,9 +407,9 @@ async fn errors_redact_secrets() {
     bench.pool.shutdown().await;
     insta::assert_snapshot!(error.to_string(), @r#"Script script.ts reported an error: "create" failed: wrong password (sensitive) (code -32000)"#);
     for level in [LogLevel::Debug, LogLevel::Info, LogLevel::Warning] {
-        assert!(bench.log.at(level).iter().all(|line| !line.contains("hunter2")));
+        assert!(bench.log.lines_at(level).iter().all(|line| !line.contains("hunter2")));
     }
-    assert!(bench.log.at(LogLevel::Debug).iter().any(|line| line.ends_with("debug (sensitive)")));
+    assert!(bench.log.lines_at(LogLevel::Debug).iter().any(|line| line.ends_with("debug (sensitive)")));
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Killed processes, full disks and output floods must produce clear errors without losing data or leaking processes.
 
 use crate::tests::server::{Reply, Server};
-use crate::tests::{Bench, eventually};
+use crate::tests::{PoolFixture, eventually};
 use crate::{CallOptions, Limits, LogLevel, ScriptSpec};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -12,27 +12,27 @@ fn limits() -> Limits {
     Limits { call: Some(Duration::from_secs(60)), ..Limits::default() }
 }
 
-fn permitted(mut spec: ScriptSpec) -> ScriptSpec {
+fn with_all_permissions(mut spec: ScriptSpec) -> ScriptSpec {
     spec.permissions.all = true;
     spec
 }
 
-async fn call(bench: &Bench, spec: &ScriptSpec, method: &str) -> Result<Value, String> {
+async fn call(bench: &PoolFixture, spec: &ScriptSpec, method: &str) -> Result<Value, String> {
     let outcome = bench.pool.call(spec, method, &json!({}), &CallOptions::default()).await;
     outcome.map_err(|error| error.to_string())
 }
 
-async fn gone(id: &Value) {
+async fn wait_for_exit(id: &Value) {
     let place = format!("/proc/{id}");
     eventually(&format!("process {id} exits"), || !Path::new(&place).exists()).await;
 }
 
-const DIE: &str = "Deno.kill(Deno.pid, \"SIGKILL\");";
+const KILL_SELF: &str = "Deno.kill(Deno.pid, \"SIGKILL\");";
 
 #[tokio::test]
 async fn killed_during_startup() {
-    let bench = Bench::new(limits());
-    let spec = permitted(bench.raw_script(&format!("{DIE}\nawait new Promise(() => {{}});\n")));
+    let bench = PoolFixture::new(limits());
+    let spec = with_all_permissions(bench.raw_script(&format!("{KILL_SELF}\nawait new Promise(() => {{}});\n")));
     let error = call(&bench, &spec, "create").await.unwrap_err();
     insta::assert_snapshot!(error, @r#"
     Script script.ts failed to start: The process terminated with signal 9 before responding to "health".
@@ -42,43 +42,44 @@ async fn killed_during_startup() {
 
 #[tokio::test]
 async fn killed_during_call_idle_and_shutdown() {
-    let bench = Bench::new(limits());
-    let dies =
-        format!("case \"create\": {DIE} return;\ncase \"last\": globalThis.dies = true; return {{ pid: Deno.pid }};");
-    let spec = permitted(bench.script(&dies));
+    let bench = PoolFixture::new(limits());
+    let dies = format!(
+        "case \"create\": {KILL_SELF} return;\ncase \"last\": globalThis.dies = true; return {{ pid: Deno.pid }};"
+    );
+    let spec = with_all_permissions(bench.script(&dies));
     insta::assert_snapshot!(call(&bench, &spec, "create").await.unwrap_err(), @r#"
     Script script.ts exited unexpectedly: The process terminated with signal 9 during "create".
     "#);
     let first = call(&bench, &spec, "pid").await.unwrap()["pid"].clone();
     let process = rustix::process::Pid::from_raw(first.as_i64().unwrap() as i32).unwrap();
     rustix::process::kill_process(process, rustix::process::Signal::KILL).unwrap();
-    gone(&first).await;
+    wait_for_exit(&first).await;
     eventually("the pool notices the exit", || bench.pool.usable_count() == 0).await;
     let second = call(&bench, &spec, "pid").await.unwrap()["pid"].clone();
     assert_ne!(first, second);
-    let at_the_end = bench.script(&format!("case \"shutdown\": {DIE} return;"));
-    let third = call(&bench, &permitted(at_the_end), "pid").await.unwrap()["pid"].clone();
+    let at_the_end = bench.script(&format!("case \"shutdown\": {KILL_SELF} return;"));
+    let third = call(&bench, &with_all_permissions(at_the_end), "pid").await.unwrap()["pid"].clone();
     bench.pool.shutdown().await;
-    gone(&second).await;
-    gone(&third).await;
-    let warnings = bench.log.at(LogLevel::Warning);
+    wait_for_exit(&second).await;
+    wait_for_exit(&third).await;
+    let warnings = bench.log.lines_at(LogLevel::Warning);
     assert!(warnings.is_empty(), "{warnings:?}");
 }
 
 #[tokio::test]
 async fn subprocesses_exit_with_script() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let forks = "case \"fork\": return { pid: new Deno.Command(\"sleep\", { args: [\"600\"] }).spawn().pid };";
-    let spec = permitted(bench.script(forks));
+    let spec = with_all_permissions(bench.script(forks));
     // The subprocess holds the script's pipes open.
     let child = call(&bench, &spec, "fork").await.unwrap()["pid"].clone();
     bench.pool.shutdown().await;
-    gone(&child).await;
+    wait_for_exit(&child).await;
 }
 
 #[tokio::test]
 async fn response_survives_output_flood() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let flood = r#"
     case "create": {
       const line = new TextEncoder().encode("noise ".repeat(1000) + "\n");
@@ -95,7 +96,7 @@ async fn response_survives_output_flood() {
 
 #[tokio::test]
 async fn hundred_megabyte_response() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let spec = bench.script("case \"create\": return { id: \"made\", state: { text: \"x\".repeat(100_000_000) } };");
     let answer = call(&bench, &spec, "create").await.unwrap();
     assert_eq!(answer["state"]["text"].as_str().map(str::len), Some(100_000_000));
@@ -105,17 +106,17 @@ async fn hundred_megabyte_response() {
 
 #[tokio::test]
 async fn ignores_malformed_shutdown_response() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let spec =
         bench.script("case \"shutdown\": write('{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":oh}\\n'); Deno.exit(0);");
     call(&bench, &spec, "pid").await.unwrap();
     bench.pool.shutdown().await;
-    assert!(bench.log.at(LogLevel::Warning).is_empty(), "{:?}", bench.log.at(LogLevel::Warning));
-    assert!(bench.log.at(LogLevel::Debug).iter().any(|line| line.contains("malformed message")));
+    assert!(bench.log.lines_at(LogLevel::Warning).is_empty(), "{:?}", bench.log.lines_at(LogLevel::Warning));
+    assert!(bench.log.lines_at(LogLevel::Debug).iter().any(|line| line.contains("malformed message")));
 }
 
 /// A script whose "wait" method returns on a cancellation notification.
-fn cancellable(bench: &Bench, health: &str) -> ScriptSpec {
+fn cancellable_script(bench: &PoolFixture, health: &str) -> ScriptSpec {
     let script = include_str!("testdata/server.ts").replace("{ ok: true }", health);
     let waits = "case \"wait\": console.error(\"waiting\"); return await new Promise((done) => (globalThis as any).told = (which: any) => done({ told: which === id }));";
     let script = script.replace("/* CASES */", waits);
@@ -127,8 +128,8 @@ fn cancellable(bench: &Bench, health: &str) -> ScriptSpec {
 #[tokio::test]
 async fn notifies_cancellable_script_and_accepts_response() {
     for health in ["{ ok: true, cancel: true }", "{ ok: true, cancel: true, concurrent: true }"] {
-        let bench = Bench::new(limits());
-        let spec = cancellable(&bench, health);
+        let bench = PoolFixture::new(limits());
+        let spec = cancellable_script(&bench, health);
         let options =
             CallOptions { cancel: CancellationToken::new(), grace: Duration::from_secs(60), ..CallOptions::default() };
         let cancel = options.cancel.clone();
@@ -146,8 +147,8 @@ async fn notifies_cancellable_script_and_accepts_response() {
 
 #[tokio::test]
 async fn skips_cancel_notification_unless_supported() {
-    let bench = Bench::new(limits());
-    let spec = cancellable(&bench, "{ ok: true }");
+    let bench = PoolFixture::new(limits());
+    let spec = cancellable_script(&bench, "{ ok: true }");
     let options = CallOptions { grace: Duration::from_millis(300), ..CallOptions::default() };
     let cancel = options.cancel.clone();
     let params = json!({});
@@ -161,9 +162,9 @@ async fn skips_cancel_notification_unless_supported() {
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn script_survives_full_disk_error() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let writes = "case \"create\": Deno.writeTextFileSync(\"/dev/full\", \"x\"); return { id: \"made\" };";
-    let spec = permitted(bench.script(writes));
+    let spec = with_all_permissions(bench.script(writes));
     insta::assert_snapshot!(call(&bench, &spec, "create").await.unwrap_err(), @r#"
     Script script.ts reported an error: "create" failed: No space left on device (os error 28): writefile '/dev/full' (code -32603)
     "#);
@@ -174,7 +175,7 @@ async fn script_survives_full_disk_error() {
 /// Sixteen scripts start concurrently. All respond, and no process remains.
 #[tokio::test]
 async fn concurrent_cold_starts() {
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let script = include_str!("testdata/server.ts");
     let specs: Vec<_> = (0..16)
         .map(|index| {
@@ -187,12 +188,12 @@ async fn concurrent_cold_starts() {
     let mut ids: Vec<Value> = answers.into_iter().map(|answer| answer.unwrap()["pid"].clone()).collect();
     bench.pool.shutdown().await;
     for id in &ids {
-        gone(id).await;
+        wait_for_exit(id).await;
     }
     ids.sort_by_key(Value::as_i64);
     ids.dedup();
     assert_eq!(ids.len(), 16);
-    assert!(bench.log.at(LogLevel::Warning).is_empty(), "{:?}", bench.log.at(LogLevel::Warning));
+    assert!(bench.log.lines_at(LogLevel::Warning).is_empty(), "{:?}", bench.log.lines_at(LogLevel::Warning));
 }
 
 /// The working directory of a test that [`with_full_disk`] starts.
@@ -225,7 +226,7 @@ async fn full_disk_leaves_no_partial_install() {
     })
     .await;
     let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(folder)).unwrap();
-    let wish = crate::VersionWish::parse(Some("2.1.4")).unwrap();
+    let wish = crate::VersionRequest::parse(Some("2.1.4")).unwrap();
     let error = installer.install(&wish, Duration::from_secs(30)).await.unwrap_err();
     let text = error.to_string();
     assert!(text.contains("archive.zip") && text.contains("File too large"), "{text}");
@@ -235,10 +236,10 @@ async fn full_disk_leaves_no_partial_install() {
 }
 
 /// Calls a script that Deno has to download first, with its cache in a folder.
-async fn call_downloaded(cache: &Path) -> Result<Value, String> {
-    let bench = Bench::new(limits());
+async fn call_remote_module(cache: &Path) -> Result<Value, String> {
+    let bench = PoolFixture::new(limits());
     let server = Server::start(|_| Reply::Text(200, include_str!("testdata/server.ts").to_owned())).await;
-    let mut spec = permitted(ScriptSpec { script: format!("{}/script.ts", server.address), ..bench.spec() });
+    let mut spec = with_all_permissions(ScriptSpec { script: format!("{}/script.ts", server.address), ..bench.spec() });
     spec.environment = [("DENO_DIR", cache.as_os_str()), ("RUST_BACKTRACE", "0".as_ref())]
         .map(|(name, value)| (name.into(), value.to_owned()))
         .into();
@@ -252,10 +253,10 @@ async fn module_download_recovers_from_full_disk() {
     let Some(folder) = std::env::var_os(FULL_DISK) else {
         let folder = tempfile::tempdir().unwrap();
         with_full_disk("module_download_recovers_from_full_disk", folder.path());
-        call_downloaded(folder.path()).await.unwrap();
+        call_remote_module(folder.path()).await.unwrap();
         return;
     };
-    let error = call_downloaded(Path::new(&folder)).await.unwrap_err();
+    let error = call_remote_module(Path::new(&folder)).await.unwrap_err();
     assert!(
         error.starts_with("Script [SERVER]/script.ts failed to start: The process terminated with exit code 1"),
         "{error}"
@@ -277,7 +278,7 @@ async fn local_script_runs_on_full_disk() {
         return with_full_disk("local_script_runs_on_full_disk", folder.path());
     }
     let folder = std::env::var(FULL_DISK).unwrap();
-    let bench = Bench::new(limits());
+    let bench = PoolFixture::new(limits());
     let script = format!("{folder}/script.ts");
     let mut spec = ScriptSpec { script, ..bench.spec() };
     spec.environment = vec![("DENO_DIR".into(), format!("{folder}/cache").into())];

@@ -23,35 +23,35 @@ pub(crate) async fn eventually(what: &str, holds: impl Fn() -> bool) {
 
 /// Records every line.
 #[derive(Default)]
-pub(crate) struct Recorded(Mutex<Vec<(LogLevel, String)>>);
+pub(crate) struct RecordingLog(Mutex<Vec<(LogLevel, String)>>);
 
-impl LogSink for Recorded {
+impl LogSink for RecordingLog {
     fn log(&self, level: LogLevel, script: &str, message: &str) {
         self.0.lock().unwrap().push((level, format!("{script}: {message}")));
     }
 }
 
-impl Recorded {
+impl RecordingLog {
     /// Waits until a line ends with `text`.
     pub(crate) async fn wait_for(&self, text: &str) {
         eventually(text, || self.0.lock().unwrap().iter().any(|(_, line)| line.ends_with(text))).await;
     }
 
-    pub(crate) fn at(&self, level: LogLevel) -> Vec<String> {
+    pub(crate) fn lines_at(&self, level: LogLevel) -> Vec<String> {
         self.0.lock().unwrap().iter().filter(|line| line.0 == level).map(|line| line.1.clone()).collect()
     }
 }
 
 /// A folder with one script in it, and a pool to run it.
-pub(crate) struct Bench {
+pub(crate) struct PoolFixture {
     pub(crate) folder: tempfile::TempDir,
     pub(crate) pool: Pool,
-    pub(crate) log: Arc<Recorded>,
+    pub(crate) log: Arc<RecordingLog>,
 }
 
-impl Bench {
+impl PoolFixture {
     pub(crate) fn new(limits: Limits) -> Self {
-        let log = Arc::new(Recorded::default());
+        let log = Arc::new(RecordingLog::default());
         // The test binary cannot act as the watcher, which has its own test program.
         let watcher = Watcher::new(WatcherProgram::None);
         let pool = Pool::isolated(PoolOptions { limits, log: log.clone(), watcher, configuration: Arc::default() });

@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 /// A received request.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Asked {
+pub(crate) struct RecordedRequest {
     pub(crate) path: String,
     pub(crate) authorization: Option<String>,
     pub(crate) body: String,
@@ -19,25 +19,25 @@ pub(crate) enum Reply {
     Text(u16, String),
     File(PathBuf),
     /// A body that is shorter than its Content-Length.
-    Cut(Vec<u8>),
+    Truncated(Vec<u8>),
     /// A file that is sent in 30 parts, with this pause before each.
     Slow(PathBuf, Duration),
 }
 
-type Answer = dyn Fn(&Asked) -> Reply + Send + Sync;
+type Handler = dyn Fn(&RecordedRequest) -> Reply + Send + Sync;
 
 pub(crate) struct Server {
     pub(crate) address: String,
-    pub(crate) asked: Arc<Mutex<Vec<Asked>>>,
+    pub(crate) asked: Arc<Mutex<Vec<RecordedRequest>>>,
     task: tokio::task::JoinHandle<()>,
 }
 
 impl Server {
-    pub(crate) async fn start(answer: impl Fn(&Asked) -> Reply + Send + Sync + 'static) -> Self {
+    pub(crate) async fn start(answer: impl Fn(&RecordedRequest) -> Reply + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = format!("http://{}", listener.local_addr().unwrap());
-        let asked: Arc<Mutex<Vec<Asked>>> = Arc::default();
-        let (kept, answer): (_, Arc<Answer>) = (Arc::clone(&asked), Arc::new(answer));
+        let asked: Arc<Mutex<Vec<RecordedRequest>>> = Arc::default();
+        let (kept, answer): (_, Arc<Handler>) = (Arc::clone(&asked), Arc::new(answer));
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 tokio::spawn(serve(stream, Arc::clone(&kept), Arc::clone(&answer)));
@@ -63,9 +63,9 @@ impl Drop for Server {
     }
 }
 
-async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Asked>>>, answer: Arc<Answer>) {
+async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<RecordedRequest>>>, answer: Arc<Handler>) {
     let mut stream = BufReader::new(stream);
-    let Some(asked) = read(&mut stream).await else { return };
+    let Some(asked) = read_request(&mut stream).await else { return };
     kept.lock().unwrap().push(asked.clone());
     let mut pause = None;
     let (status, body, missing) = match answer(&asked) {
@@ -74,7 +74,7 @@ async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Asked>>>, answer: Arc<Answ
             Ok(bytes) => (200, bytes, 0),
             Err(_) => (404, Vec::new(), 0),
         },
-        Reply::Cut(bytes) => (200, bytes, 10),
+        Reply::Truncated(bytes) => (200, bytes, 10),
         Reply::Slow(path, time) => {
             pause = Some(time);
             (200, tokio::fs::read(path).await.unwrap(), 0)
@@ -95,13 +95,13 @@ async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Asked>>>, answer: Arc<Answ
     let _ = stream.flush().await;
 }
 
-async fn read(stream: &mut BufReader<TcpStream>) -> Option<Asked> {
+async fn read_request(stream: &mut BufReader<TcpStream>) -> Option<RecordedRequest> {
     let mut line = String::new();
     stream.read_line(&mut line).await.ok()?;
     let mut words = line.split_whitespace();
     // The method, which follows from the path.
     words.next()?;
-    let mut asked = Asked { path: words.next()?.into(), ..Asked::default() };
+    let mut asked = RecordedRequest { path: words.next()?.into(), ..RecordedRequest::default() };
     let mut length = 0;
     loop {
         line.clear();

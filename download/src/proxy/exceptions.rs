@@ -30,7 +30,7 @@ impl Exceptions {
 
     pub(super) fn contains(&self, url: &Url) -> bool {
         let host = url.host_str().unwrap_or_default();
-        let address = address(host);
+        let address = parse_ip_address(host);
         if host == "localhost" || address.is_some_and(|address| address.is_loopback()) {
             return true;
         }
@@ -51,7 +51,7 @@ impl Entry {
         if text == "*" {
             return Some(Self { hosts: Hosts::All, port: None });
         }
-        if let Some(network) = text.parse().ok().or_else(|| address(text).map(IpNet::from)) {
+        if let Some(network) = text.parse().ok().or_else(|| parse_ip_address(text).map(IpNet::from)) {
             return Some(Self { hosts: Hosts::Network(network), port: None });
         }
         let (host, port) = match text.rsplit_once(':') {
@@ -59,7 +59,7 @@ impl Entry {
             None => (text, None),
         };
         let ascii = |domain: &str| idna::domain_to_ascii(domain).ok().filter(|domain| !domain.is_empty());
-        let hosts = match (address(host), host.strip_prefix("*.").or_else(|| host.strip_prefix('.'))) {
+        let hosts = match (parse_ip_address(host), host.strip_prefix("*.").or_else(|| host.strip_prefix('.'))) {
             (Some(address), _) => Hosts::Network(address.into()),
             (None, Some(domain)) => Hosts::Subdomains(ascii(domain)?),
             (None, None) => Hosts::Domain(ascii(host)?),
@@ -69,7 +69,7 @@ impl Entry {
 }
 
 /// Parses an IP address, with or without the brackets of IPv6.
-fn address(host: &str) -> Option<IpAddr> {
+fn parse_ip_address(host: &str) -> Option<IpAddr> {
     let bare = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
     bare.parse().ok().as_ref().map(IpAddr::to_canonical)
 }

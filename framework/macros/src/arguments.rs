@@ -17,7 +17,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    pub fn read(tokens: proc_macro::TokenStream) -> Result<Self> {
+    pub fn parse(tokens: proc_macro::TokenStream) -> Result<Self> {
         let mut arguments = Self::default();
         let parser = syn::meta::parser(|meta| {
             let word = meta.path.get_ident().map(ToString::to_string).unwrap_or_default();
@@ -41,7 +41,7 @@ impl Arguments {
     }
 
     /// Rejects arguments that this component kind does not support.
-    pub fn only(&self, allowed: &[&str]) -> Result<()> {
+    pub fn ensure_supported(&self, allowed: &[&str]) -> Result<()> {
         match self.words.iter().find(|word| !allowed.iter().any(|allowed| word.is_ident(allowed))) {
             Some(word) => {
                 Err(Error::new_spanned(word, format!("unsupported argument; expected one of: {}", allowed.join(", "))))

@@ -20,17 +20,17 @@ pub fn check_relations(fields: &[Field<'_>]) -> Result<()> {
 }
 
 /// The statements that validate one field of `value`.
-pub fn checks(field: &Field<'_>) -> TokenStream {
+pub fn expand_checks(field: &Field<'_>) -> TokenStream {
     let Field { name, ty, options, .. } = field;
     let known = quote!(<#ty as ModelValue>::Known);
-    let own = options.validators.iter().map(|validator| adapter(validator, &known));
+    let own = options.validators.iter().map(|validator| wrap_validator(validator, &known));
     let element = quote!(<#known as support::Collection>::Element);
     let each = options.element_validators.iter().map(|validator| {
-        let validator = adapter(validator, &quote!(<#element as ModelValue>::Known));
+        let validator = wrap_validator(validator, &quote!(<#element as ModelValue>::Known));
         quote!(support::check_elements::<#element>(value, #name, checks, #validator);)
     });
     let keys = options.key_validators.iter().map(|validator| {
-        let validator = adapter(validator, &quote!(::std::string::String));
+        let validator = wrap_validator(validator, &quote!(::std::string::String));
         quote!(support::check_keys::<#known>(value, #name, checks, #validator);)
     });
     let one_of = options.one_of.iter().map(|values| quote!(support::check_one_of(value, #name, checks, #values);));
@@ -45,7 +45,7 @@ pub fn checks(field: &Field<'_>) -> TokenStream {
 }
 
 /// Wraps a validator in a closure, so that its parameter may be `&str` for a `String`.
-fn adapter(validator: &Expr, argument: &TokenStream) -> TokenStream {
+fn wrap_validator(validator: &Expr, argument: &TokenStream) -> TokenStream {
     let call = quote_spanned!(validator.span()=> (#validator)(known));
     quote! {
         &|known: &#argument| -> ::core::result::Result<(), ::std::string::String> {
@@ -55,7 +55,7 @@ fn adapter(validator: &Expr, argument: &TokenStream) -> TokenStream {
 }
 
 /// An expression for the `FieldRules` of a field. `attribute` builds its definition, unless it is a block.
-pub fn rules(field: &Field<'_>, attribute: Option<TokenStream>) -> TokenStream {
+pub fn expand_rules(field: &Field<'_>, attribute: Option<TokenStream>) -> TokenStream {
     let Field { ty, options, .. } = field;
     let (known, variables, replaces) = (quote!(<#ty as ModelValue>::Known), &options.variables, options.replace);
     let base = match attribute {

@@ -29,7 +29,7 @@ impl Kind {
 }
 
 pub fn expand(kind: &Kind, arguments: &Arguments, mut item: ItemImpl) -> Result<TokenStream> {
-    arguments.only(if kind.is_value { &["name", "new", "capability"] } else { &["name", "capability"] })?;
+    arguments.ensure_supported(if kind.is_value { &["name", "new", "capability"] } else { &["name", "capability"] })?;
     let of_trait = item.trait_.as_ref().and_then(|(_, path, _)| path.segments.last());
     if of_trait.is_none_or(|segment| segment.ident != kind.of_trait) {
         let message = format!("this attribute must be applied to an `impl {} for …` block", kind.of_trait);
@@ -38,12 +38,12 @@ pub fn expand(kind: &Kind, arguments: &Arguments, mut item: ItemImpl) -> Result<
     if kind.of_trait == "Resource" {
         request::adapt(&mut item);
     }
-    fill_in(kind, &mut item);
-    let marker = marker(kind, arguments, &item)?;
+    add_default_items(kind, &mut item);
+    let marker = expand_marker(kind, arguments, &item)?;
     Ok(quote!(#item #marker))
 }
 
-fn fill_in(kind: &Kind, item: &mut ItemImpl) {
+fn add_default_items(kind: &Kind, item: &mut ItemImpl) {
     let has = |name: &str| {
         item.items.iter().any(|item| match item {
             ImplItem::Const(item) => item.ident == name,
@@ -64,7 +64,7 @@ fn fill_in(kind: &Kind, item: &mut ItemImpl) {
     item.items.extend(missing);
 }
 
-fn marker(kind: &Kind, arguments: &Arguments, item: &ItemImpl) -> Result<TokenStream> {
+fn expand_marker(kind: &Kind, arguments: &Arguments, item: &ItemImpl) -> Result<TokenStream> {
     let (ty, make) = (&item.self_ty, format_ident!("{}", kind.make));
     let Some(name) = &arguments.name else {
         if arguments.new.is_some() || arguments.capability.is_some() {

@@ -7,7 +7,7 @@ use syn::{Attribute, DataEnum, DeriveInput, Error, Fields, LitStr, Result, Varia
 
 pub fn expand(input: &DeriveInput, data: &DataEnum) -> Result<TokenStream> {
     let ident = &input.ident;
-    if let Some(attribute) = options(&input.attrs).next() {
+    if let Some(attribute) = tf_attributes(&input.attrs).next() {
         return Err(Error::new_spanned(attribute, "an enum has no options; set `name` on its variants"));
     }
     if data.variants.is_empty() {
@@ -15,7 +15,7 @@ pub fn expand(input: &DeriveInput, data: &DataEnum) -> Result<TokenStream> {
     }
     let mut names = Vec::new();
     for variant in &data.variants {
-        let name = name(variant)?;
+        let name = variant_name(variant)?;
         if names.contains(&name) {
             return Err(Error::new(variant.ident.span(), format!("another variant already has the value \"{name}\"")));
         }
@@ -73,16 +73,16 @@ pub fn expand(input: &DeriveInput, data: &DataEnum) -> Result<TokenStream> {
     })
 }
 
-fn options(attributes: &[Attribute]) -> impl Iterator<Item = &Attribute> {
+fn tf_attributes(attributes: &[Attribute]) -> impl Iterator<Item = &Attribute> {
     attributes.iter().filter(|attribute| attribute.path().is_ident("tf"))
 }
 
-fn name(variant: &Variant) -> Result<String> {
+fn variant_name(variant: &Variant) -> Result<String> {
     if !matches!(variant.fields, Fields::Unit) {
         return Err(Error::new_spanned(&variant.fields, "the variants of a `Model` enum cannot have fields"));
     }
     let mut name = snake_case(&variant.ident.unraw().to_string());
-    for attribute in options(&variant.attrs) {
+    for attribute in tf_attributes(&variant.attrs) {
         attribute.parse_nested_meta(|meta| {
             if !meta.path.is_ident("name") {
                 return Err(meta.error("unknown variant option; expected `name`"));

@@ -15,7 +15,7 @@ pub struct Description {
 
 impl Description {
     /// Generates the builder call that sets the description, unless it is empty.
-    pub fn call(&self) -> TokenStream {
+    pub fn builder_call(&self) -> TokenStream {
         let text = &self.text;
         match (text.is_empty(), self.markdown) {
             (true, _) => TokenStream::new(),
@@ -90,62 +90,62 @@ pub struct Options {
 
 impl Options {
     /// Parses the options of a field, or the subset that structs support.
-    pub fn read(attributes: &[Attribute], of_struct: bool) -> Result<Self> {
+    pub fn parse(attributes: &[Attribute], of_struct: bool) -> Result<Self> {
         let mut options = Self { description: documentation(attributes), ..Self::default() };
         for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("tf")) {
             attribute.parse_nested_meta(|meta| {
-                if of_struct { options.read_struct_word(&meta) } else { options.read_word(&meta) }
+                if of_struct { options.parse_struct_option(&meta) } else { options.parse_field_option(&meta) }
             })?;
         }
         Ok(options)
     }
 
-    fn read_struct_word(&mut self, meta: &ParseNestedMeta<'_>) -> Result<()> {
-        match word(meta).as_str() {
+    fn parse_struct_option(&mut self, meta: &ParseNestedMeta<'_>) -> Result<()> {
+        match option_name(meta).as_str() {
             "computed" => self.computed = true,
-            "description" => self.description = Description { text: text(meta)?.value(), markdown: false },
-            "deprecated" => self.deprecated = Some(text(meta)?.value()),
+            "description" => self.description = Description { text: parse_string(meta)?.value(), markdown: false },
+            "deprecated" => self.deprecated = Some(parse_string(meta)?.value()),
             "timeouts" => self.timeouts = true,
             word => return Err(meta.error(unknown_option(word, STRUCT_OPTIONS))),
         }
         Ok(())
     }
 
-    fn read_word(&mut self, meta: &ParseNestedMeta<'_>) -> Result<()> {
-        match word(meta).as_str() {
+    fn parse_field_option(&mut self, meta: &ParseNestedMeta<'_>) -> Result<()> {
+        match option_name(meta).as_str() {
             "required" => self.required = true,
             "optional" => self.optional = true,
             "computed" => self.computed = true,
             "use_state_for_unknown" | "keep" => self.keep = true,
             "requires_replace" | "replace" => self.replace = true,
-            "requires_replace_if" => self.replace_if = Some(function(meta)?),
-            "equal" => self.equal = Some(function(meta)?),
-            "env" => self.variables.push(text(meta)?),
+            "requires_replace_if" => self.replace_if = Some(parse_function(meta)?),
+            "equal" => self.equal = Some(parse_function(meta)?),
+            "env" => self.variables.push(parse_string(meta)?),
             "sensitive" => self.sensitive = true,
             "write_only" => self.write_only = true,
             "default" => self.default = Some(meta.value()?.parse()?),
-            "validate" | "check" => self.validators.push(function(meta)?),
-            "validate_each" => self.element_validators.push(function(meta)?),
-            "validate_keys" => self.key_validators.push(function(meta)?),
-            "conflicts_with" => self.relations.push(("ConflictsWith", names(meta)?)),
-            "also_requires" => self.relations.push(("AlsoRequires", names(meta)?)),
-            "exactly_one_of" => self.relations.push(("ExactlyOneOf", names(meta)?)),
-            "at_least_one_of" => self.relations.push(("AtLeastOneOf", names(meta)?)),
+            "validate" | "check" => self.validators.push(parse_function(meta)?),
+            "validate_each" => self.element_validators.push(parse_function(meta)?),
+            "validate_keys" => self.key_validators.push(parse_function(meta)?),
+            "conflicts_with" => self.relations.push(("ConflictsWith", parse_names(meta)?)),
+            "also_requires" => self.relations.push(("AlsoRequires", parse_names(meta)?)),
+            "exactly_one_of" => self.relations.push(("ExactlyOneOf", parse_names(meta)?)),
+            "at_least_one_of" => self.relations.push(("AtLeastOneOf", parse_names(meta)?)),
             "one_of" => self.one_of = Some(meta.value()?.parse()?),
-            "blocks" => self.blocks = Some(Nesting::parse(&text(meta)?, &BLOCKS)?),
-            "nested" => self.nested = Some(Nesting::parse(&text(meta)?, &NESTED)?),
+            "blocks" => self.blocks = Some(Nesting::parse(&parse_string(meta)?, &BLOCKS)?),
+            "nested" => self.nested = Some(Nesting::parse(&parse_string(meta)?, &NESTED)?),
             "min" => self.min = Some(meta.value()?.parse()?),
             "max" => self.max = Some(meta.value()?.parse()?),
-            "name" => self.name = Some(text(meta)?.value()),
-            "description" => self.description = Description { text: text(meta)?.value(), markdown: false },
-            "deprecated" => self.deprecated = Some(text(meta)?.value()),
+            "name" => self.name = Some(parse_string(meta)?.value()),
+            "description" => self.description = Description { text: parse_string(meta)?.value(), markdown: false },
+            "deprecated" => self.deprecated = Some(parse_string(meta)?.value()),
             word => return Err(meta.error(unknown_option(word, FIELD_OPTIONS))),
         }
         Ok(())
     }
 
     /// Rejects conflicting options at compile time instead of at provider startup.
-    pub fn refuse_contradictions(&self, span: Span) -> Result<()> {
+    pub fn check_conflicts(&self, span: Span) -> Result<()> {
         let refuse = |message: &str| Err(Error::new(span, message));
         if self.replace && self.replace_if.is_some() {
             return refuse("use either `requires_replace` or `requires_replace_if`");
@@ -248,16 +248,16 @@ const BLOCKS: [(&str, Nesting); 5] = [
 
 const NESTED: [(&str, Nesting); 3] = [("list", Nesting::List), ("set", Nesting::Set), ("object", Nesting::Object)];
 
-fn word(meta: &ParseNestedMeta<'_>) -> String {
+fn option_name(meta: &ParseNestedMeta<'_>) -> String {
     meta.path.get_ident().map(ToString::to_string).unwrap_or_default()
 }
 
-fn text(meta: &ParseNestedMeta<'_>) -> Result<LitStr> {
+fn parse_string(meta: &ParseNestedMeta<'_>) -> Result<LitStr> {
     meta.value()?.parse()
 }
 
 /// An expression for a function, or its path in a string.
-fn function(meta: &ParseNestedMeta<'_>) -> Result<Expr> {
+fn parse_function(meta: &ParseNestedMeta<'_>) -> Result<Expr> {
     match meta.value()?.parse()? {
         Expr::Lit(ExprLit { lit: Lit::Str(path), .. }) => path.parse(),
         expression => Ok(expression),
@@ -265,7 +265,7 @@ fn function(meta: &ParseNestedMeta<'_>) -> Result<Expr> {
 }
 
 /// A list of attribute names, such as `["a", "b"]`.
-fn names(meta: &ParseNestedMeta<'_>) -> Result<Vec<LitStr>> {
+fn parse_names(meta: &ParseNestedMeta<'_>) -> Result<Vec<LitStr>> {
     let input = meta.value()?;
     let content;
     syn::bracketed!(content in input);

@@ -10,7 +10,7 @@ use crate::arguments::Arguments;
 use crate::field::documentation;
 
 /// How a parameter takes its argument.
-enum Way {
+enum ParameterKind {
     /// `context: &Context`, which is not part of the Terraform signature.
     Context,
     /// By value.
@@ -18,26 +18,26 @@ enum Way {
     /// `&str`, or a reference to anything else.
     Reference(Box<Type>),
     /// A trailing `&[T]`: the variadic parameter.
-    Rest(Box<Type>),
+    Variadic(Box<Type>),
 }
 
 struct Parameter {
     ident: Ident,
     name: String,
     description: String,
-    way: Way,
+    way: ParameterKind,
 }
 
 pub fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<TokenStream> {
-    arguments.only(&["name", "summary", "deprecated", "capability"])?;
+    arguments.ensure_supported(&["name", "summary", "deprecated", "capability"])?;
     if let Some(parameter) = function.sig.generics.params.first() {
         return Err(Error::new(parameter.span(), "provider functions cannot be generic"));
     }
-    let parameters = parameters(&mut function)?;
+    let parameters = parse_parameters(&mut function)?;
     let ident = &function.sig.ident;
     let name = arguments.name.as_ref().map_or_else(|| ident.unraw().to_string(), syn::LitStr::value);
-    let signature = signature(arguments, &function, &parameters);
-    let body = body(&function, &parameters);
+    let signature = expand_signature(arguments, &function, &parameters);
+    let body = expand_body(&function, &parameters);
     let visibility = &function.vis;
     let documentation = format!("The provider function `{name}`. Pass this type to `add_function`.");
     let marker = arguments.marker(
@@ -78,22 +78,22 @@ pub fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<TokenStream
 }
 
 /// Parses the parameters and strips their doc comments, which rustc does not allow there.
-fn parameters(function: &mut ItemFn) -> Result<Vec<Parameter>> {
+fn parse_parameters(function: &mut ItemFn) -> Result<Vec<Parameter>> {
     let last = function.sig.inputs.len().saturating_sub(1);
     let mut read = Vec::new();
     for (position, input) in function.sig.inputs.iter_mut().enumerate() {
         let FnArg::Typed(PatType { attrs, pat, ty, .. }) = input else {
             return Err(Error::new(input.span(), "provider functions cannot take `self`"));
         };
-        let way = way(ty, position == last);
-        if matches!(way, Way::Context) && position > 0 {
+        let way = parameter_kind(ty, position == last);
+        if matches!(way, ParameterKind::Context) && position > 0 {
             return Err(Error::new(ty.span(), "`&Context` must be the first parameter"));
         }
         let description = documentation(attrs).text;
         attrs.retain(|attribute| !attribute.path().is_ident("doc"));
         let ident = match &**pat {
             Pat::Ident(pattern) => pattern.ident.unraw(),
-            Pat::Wild(_) if matches!(way, Way::Context) => format_ident!("context"),
+            Pat::Wild(_) if matches!(way, ParameterKind::Context) => format_ident!("context"),
             _ => {
                 return Err(Error::new(
                     pat.span(),
@@ -108,24 +108,26 @@ fn parameters(function: &mut ItemFn) -> Result<Vec<Parameter>> {
     Ok(read)
 }
 
-fn way(ty: &Type, last: bool) -> Way {
-    let Type::Reference(reference) = ty else { return Way::Value(Box::new(ty.clone())) };
+fn parameter_kind(ty: &Type, last: bool) -> ParameterKind {
+    let Type::Reference(reference) = ty else { return ParameterKind::Value(Box::new(ty.clone())) };
     match &*reference.elem {
-        Type::Slice(slice) if last => Way::Rest(slice.elem.clone()),
-        Type::Path(path) if path.path.segments.last().is_some_and(|segment| segment.ident == "Context") => Way::Context,
+        Type::Slice(slice) if last => ParameterKind::Variadic(slice.elem.clone()),
+        Type::Path(path) if path.path.segments.last().is_some_and(|segment| segment.ident == "Context") => {
+            ParameterKind::Context
+        }
         Type::Path(path) if path.path.is_ident("str") => {
-            Way::Reference(Box::new(syn::parse_quote!(::std::string::String)))
+            ParameterKind::Reference(Box::new(syn::parse_quote!(::std::string::String)))
         }
         Type::Slice(slice) => {
             let element = &slice.elem;
-            Way::Reference(Box::new(syn::parse_quote!(::std::vec::Vec<#element>)))
+            ParameterKind::Reference(Box::new(syn::parse_quote!(::std::vec::Vec<#element>)))
         }
-        other => Way::Reference(Box::new(other.clone())),
+        other => ParameterKind::Reference(Box::new(other.clone())),
     }
 }
 
-fn signature(arguments: &Arguments, function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
-    let returned = returned(&function.sig.output);
+fn expand_signature(arguments: &Arguments, function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
+    let returned = result_type(&function.sig.output);
     let documentation = documentation(&function.attrs).text;
     let summary = match &arguments.summary {
         Some(summary) => summary.value(),
@@ -141,11 +143,11 @@ fn signature(arguments: &Arguments, function: &ItemFn, parameters: &[Parameter])
         quote!(support::parameter::<#ty>(#name, #description))
     };
     let positional = parameters.iter().filter_map(|given| match &given.way {
-        Way::Value(ty) | Way::Reference(ty) => Some(parameter(given, ty)),
-        Way::Context | Way::Rest(_) => None,
+        ParameterKind::Value(ty) | ParameterKind::Reference(ty) => Some(parameter(given, ty)),
+        ParameterKind::Context | ParameterKind::Variadic(_) => None,
     });
     let variadic = parameters.iter().find_map(|given| match &given.way {
-        Way::Rest(ty) => Some(parameter(given, ty)),
+        ParameterKind::Variadic(ty) => Some(parameter(given, ty)),
         _ => None,
     });
     let variadic = match variadic {
@@ -165,7 +167,7 @@ fn signature(arguments: &Arguments, function: &ItemFn, parameters: &[Parameter])
 }
 
 /// The function's return type, wrapped in `Result` if necessary.
-fn returned(output: &ReturnType) -> TokenStream {
+fn result_type(output: &ReturnType) -> TokenStream {
     match output {
         ReturnType::Type(_, ty) if is_result(ty) => quote!(#ty),
         ReturnType::Type(_, ty) => {
@@ -179,22 +181,24 @@ fn is_result(ty: &Type) -> bool {
     matches!(ty, Type::Path(path) if path.path.segments.last().is_some_and(|segment| segment.ident == "Result"))
 }
 
-fn body(function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
+fn expand_body(function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
     let ident = &function.sig.ident;
     let reads = parameters.iter().filter_map(|parameter| {
-        let local = local(parameter);
+        let local = local_ident(parameter);
         match &parameter.way {
-            Way::Context => None,
-            Way::Value(ty) | Way::Reference(ty) => Some(quote!(let #local: #ty = arguments.next()?;)),
-            Way::Rest(ty) => Some(quote!(let #local: ::std::vec::Vec<#ty> = arguments.rest()?;)),
+            ParameterKind::Context => None,
+            ParameterKind::Value(ty) | ParameterKind::Reference(ty) => {
+                Some(quote!(let #local: #ty = arguments.next()?;))
+            }
+            ParameterKind::Variadic(ty) => Some(quote!(let #local: ::std::vec::Vec<#ty> = arguments.rest()?;)),
         }
     });
     let passes = parameters.iter().map(|parameter| {
-        let local = local(parameter);
+        let local = local_ident(parameter);
         match &parameter.way {
-            Way::Context => quote!(context),
-            Way::Value(_) => quote!(#local),
-            Way::Reference(_) | Way::Rest(_) => quote!(&#local),
+            ParameterKind::Context => quote!(context),
+            ParameterKind::Value(_) => quote!(#local),
+            ParameterKind::Reference(_) | ParameterKind::Variadic(_) => quote!(&#local),
         }
     });
     let waits = function.sig.asyncness.map(|_| quote!(.await));
@@ -212,6 +216,6 @@ fn body(function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
 }
 
 /// A local variable name that cannot be shadowed.
-fn local(parameter: &Parameter) -> Ident {
+fn local_ident(parameter: &Parameter) -> Ident {
     format_ident!("argument_{}", parameter.ident)
 }

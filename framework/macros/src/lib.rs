@@ -37,9 +37,9 @@ pub fn model(input: TokenStream) -> TokenStream {
     model::expand(&parse_macro_input!(input as DeriveInput)).unwrap_or_else(syn::Error::into_compile_error).into()
 }
 
-fn component(kind: &Kind, arguments: TokenStream, item: TokenStream) -> TokenStream {
+fn expand_component(kind: &Kind, arguments: TokenStream, item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as ItemImpl);
-    Arguments::read(arguments)
+    Arguments::parse(arguments)
         .and_then(|arguments| component::expand(kind, &arguments, item))
         .unwrap_or_else(syn::Error::into_compile_error)
         .into()
@@ -59,13 +59,13 @@ pub fn resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
         written: &[("UPDATES", "update"), ("GENERATES_CONFIG", "generate_config"), ("HAS_IDENTITY_METHOD", "identity")],
         ..Kind::plain("Resource", "resource")
     };
-    component(&kind, arguments, item)
+    expand_component(&kind, arguments, item)
 }
 
 /// Registers an `impl DataSource` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn data_source(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    component(&Kind::plain("DataSource", "data_source"), arguments, item)
+    expand_component(&Kind::plain("DataSource", "data_source"), arguments, item)
 }
 
 /// Completes an `impl EphemeralResource`: `Private` defaults to `()`. Registers it for discovery if `name` is set.
@@ -73,20 +73,20 @@ pub fn data_source(arguments: TokenStream, item: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn ephemeral_resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let kind = Kind { nothing_unless_written: &["Private"], ..Kind::plain("EphemeralResource", "ephemeral_resource") };
-    component(&kind, arguments, item)
+    expand_component(&kind, arguments, item)
 }
 
 /// Registers an `impl Action` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn action(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    component(&Kind::plain("Action", "action"), arguments, item)
+    expand_component(&Kind::plain("Action", "action"), arguments, item)
 }
 
 /// Registers an `impl ListResource` for discovery if `name` is set to the name of its managed resource. Takes the
 /// arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn list_resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    component(&Kind::plain("ListResource", "list_resource"), arguments, item)
+    expand_component(&Kind::plain("ListResource", "list_resource"), arguments, item)
 }
 
 /// Registers an `impl StateStore` for discovery if `name` is set. Takes the arguments of `#[resource]` except `new`,
@@ -94,13 +94,13 @@ pub fn list_resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn state_store(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let kind = Kind { is_value: false, ..Kind::plain("StateStore", "state_store") };
-    component(&kind, arguments, item)
+    expand_component(&kind, arguments, item)
 }
 
 /// Registers an `impl Capability` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn capability(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    component(&Kind::plain("Capability", "capability"), arguments, item)
+    expand_component(&Kind::plain("Capability", "capability"), arguments, item)
 }
 
 /// Defines a provider function from a Rust function.
@@ -123,7 +123,7 @@ pub fn capability(arguments: TokenStream, item: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn function(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as ItemFn);
-    Arguments::read(arguments)
+    Arguments::parse(arguments)
         .and_then(|arguments| function::expand(&arguments, item))
         .unwrap_or_else(syn::Error::into_compile_error)
         .into()

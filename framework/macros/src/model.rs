@@ -23,13 +23,13 @@ pub fn expand(input: &DeriveInput) -> Result<TokenStream> {
     if let Data::Enum(data) = &input.data {
         return enumeration::expand(input, data);
     }
-    let fields = fields(input)?;
+    let fields = parse_fields(input)?;
     behavior::check_relations(&fields)?;
-    let options = Options::read(&input.attrs, true)?;
+    let options = Options::parse(&input.attrs, true)?;
     let ident = &input.ident;
-    let promises = fields.iter().map(promises);
-    let values = values(ident, &fields, options.timeouts);
-    let definition = definition(ident, &fields, &options);
+    let promises = fields.iter().map(type_assertions);
+    let values = expand_conversions(ident, &fields, options.timeouts);
+    let definition = expand_definition(ident, &fields, &options);
     Ok(quote! {
         const _: () = {
             use ::denobridge_framework::model::{Checks, FieldRules, Model, ModelError, ModelValue, Shape, ToValue, support};
@@ -43,7 +43,7 @@ pub fn expand(input: &DeriveInput) -> Result<TokenStream> {
     })
 }
 
-fn fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
+fn parse_fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
     let Data::Struct(data) = &input.data else {
         return Err(Error::new(input.span(), "`Model` can only be derived for structs and enums"));
     };
@@ -53,8 +53,8 @@ fn fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
     let mut read = Vec::new();
     for field in &fields.named {
         let Some(ident) = &field.ident else { continue };
-        let options = Options::read(&field.attrs, false)?;
-        options.refuse_contradictions(ident.span())?;
+        let options = Options::parse(&field.attrs, false)?;
+        options.check_conflicts(ident.span())?;
         let name = options.name.clone().unwrap_or_else(|| ident.unraw().to_string());
         read.push(Field { ident, ty: &field.ty, name, options });
     }
@@ -62,7 +62,7 @@ fn fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
 }
 
 /// Generates compile-time assertions that a field's type supports its options.
-fn promises(field: &Field<'_>) -> TokenStream {
+fn type_assertions(field: &Field<'_>) -> TokenStream {
     let Field { ty, name, options, .. } = field;
     let promise =
         |holds: TokenStream, message: String| quote_spanned!(ty.span()=> const _: () = assert!(#holds, #message););
@@ -107,7 +107,7 @@ fn promises(field: &Field<'_>) -> TokenStream {
     quote!(#attribute #null #unknown)
 }
 
-fn held(field: &Field<'_>) -> TokenStream {
+fn nesting_override(field: &Field<'_>) -> TokenStream {
     match field.options.blocks.or(field.options.nested) {
         None => quote!(support::As::Itself),
         Some(Nesting::Object) => quote!(support::As::Plain),
@@ -118,9 +118,9 @@ fn held(field: &Field<'_>) -> TokenStream {
 }
 
 /// Generates the conversion and validation code.
-fn values(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) -> TokenStream {
+fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) -> TokenStream {
     let writes = fields.iter().map(|field| {
-        let (name, field_ident, held) = (&field.name, field.ident, held(field));
+        let (name, field_ident, held) = (&field.name, field.ident, nesting_override(field));
         quote!((#name, support::write(&self.#field_ident, #held)))
     });
     let reads = fields.iter().map(|field| {
@@ -133,10 +133,12 @@ fn values(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) -> TokenStream
             None => quote!(#field_ident: support::field(object, #name)?),
         }
     });
-    let checks = fields.iter().map(behavior::checks);
+    let checks = fields.iter().map(behavior::expand_checks);
     let rules = fields.iter().map(|field| {
-        let (name, rules) =
-            (&field.name, behavior::rules(field, field.options.blocks.is_none().then(|| attribute(field))));
+        let (name, rules) = (
+            &field.name,
+            behavior::expand_rules(field, field.options.blocks.is_none().then(|| expand_attribute(field))),
+        );
         quote!((#name, #rules))
     });
     let has_blocks = fields.iter().any(|field| field.options.blocks.is_some());
@@ -185,14 +187,14 @@ fn values(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) -> TokenStream
     }
 }
 
-fn definition(ident: &Ident, fields: &[Field<'_>], options: &Options) -> TokenStream {
+fn expand_definition(ident: &Ident, fields: &[Field<'_>], options: &Options) -> TokenStream {
     let attributes = fields.iter().filter(|field| field.options.blocks.is_none()).map(|field| {
-        let (attribute, variables) = (attribute(field), &field.options.variables);
+        let (attribute, variables) = (expand_attribute(field), &field.options.variables);
         quote!(support::with_environment(#attribute, &[#(#variables),*]))
     });
-    let blocks = fields.iter().filter(|field| field.options.blocks.is_some()).map(block);
+    let blocks = fields.iter().filter(|field| field.options.blocks.is_some()).map(expand_block);
     let name = ident.to_string();
-    let description = options.description.call();
+    let description = options.description.builder_call();
     let deprecated = options.deprecated.iter().map(|text| quote!(.deprecated(#text)));
     let computed = options.computed;
     quote! {
@@ -214,8 +216,8 @@ fn definition(ident: &Ident, fields: &[Field<'_>], options: &Options) -> TokenSt
     }
 }
 
-fn attribute(field: &Field<'_>) -> TokenStream {
-    let (name, ty, options, held) = (&field.name, field.ty, &field.options, held(field));
+fn expand_attribute(field: &Field<'_>) -> TokenStream {
+    let (name, ty, options, held) = (&field.name, field.ty, &field.options, nesting_override(field));
     let flags = [
         (options.required, quote!(.required())),
         (options.optional, quote!(.optional())),
@@ -227,7 +229,7 @@ fn attribute(field: &Field<'_>) -> TokenStream {
     ];
     let flags = flags.into_iter().filter(|(set, _)| *set).map(|(_, call)| call);
     let one_of = options.one_of.iter().map(|values| quote!(.one_of(#values)));
-    let description = options.description.call();
+    let description = options.description.builder_call();
     let deprecated = options.deprecated.iter().map(|text| quote!(.deprecated(#text)));
     let attribute = quote!(support::attribute::<#ty>(#name, #held) #(#flags)* #(#one_of)* #description #(#deprecated)*);
     match options.default.as_ref().map(default_value) {
@@ -246,13 +248,13 @@ fn default_value(default: &Expr) -> TokenStream {
     }
 }
 
-fn block(field: &Field<'_>) -> TokenStream {
+fn expand_block(field: &Field<'_>) -> TokenStream {
     let (name, ty, options) = (&field.name, field.ty, &field.options);
     let nesting = options.blocks.map(Nesting::variant);
     let min = options.min.iter().map(|count| quote!(.at_least(#count)));
     let max = options.max.iter().map(|count| quote!(.at_most(#count)));
     let computed = options.computed.then(|| quote!(.computed()));
-    let description = options.description.call();
+    let description = options.description.builder_call();
     let deprecated = options.deprecated.iter().map(|text| quote!(.deprecated(#text)));
     quote! {
         support::block::<#ty>(#name, Nesting::#nesting) #(#min)* #(#max)* #computed #description #(#deprecated)*

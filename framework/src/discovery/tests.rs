@@ -11,7 +11,7 @@ use crate::hub::{Component, ComponentKind, Hub};
 use crate::prelude::*;
 
 /// One component of every kind, marked.
-mod everything {
+mod all_kinds {
     use bytes::Bytes;
 
     use crate::prelude::*;
@@ -33,7 +33,7 @@ mod everything {
     }
 
     #[derive(Model)]
-    pub struct Where {
+    pub struct PlaceConfig {
         pub place: Option<String>,
     }
 
@@ -84,35 +84,35 @@ mod everything {
 
     #[action(name = "all_thing", capability = "place", new = Things)]
     impl Action for Things {
-        type Config = Where;
+        type Config = PlaceConfig;
 
-        async fn invoke(&self, _: &Context, _: Invocation<'_, Where>) -> Result<(), Failure> {
+        async fn invoke(&self, _: &Context, _: Invocation<'_, PlaceConfig>) -> Result<(), Failure> {
             Ok(())
         }
     }
 
     #[list_resource(name = "all_thing")]
     impl ListResource for Things {
-        type Config = Where;
+        type Config = PlaceConfig;
         type Resource = Self;
 
-        async fn list(&self, _: &Context, _: Search<'_, Where, Self>) -> Result<(), Failure> {
+        async fn list(&self, _: &Context, _: Search<'_, PlaceConfig, Self>) -> Result<(), Failure> {
             Ok(())
         }
     }
 
     #[capability(name = "place")]
     impl Capability for Things {
-        type Settings = Where;
+        type Settings = PlaceConfig;
     }
 
     pub struct Store;
 
     #[state_store(name = "all_store")]
     impl StateStore for Store {
-        type Config = Where;
+        type Config = PlaceConfig;
 
-        async fn configure(_: &Context, _: Asked<'_, Where>) -> Result<Self, Failure> {
+        async fn configure(_: &Context, _: Asked<'_, PlaceConfig>) -> Result<Self, Failure> {
             Ok(Self)
         }
 
@@ -148,12 +148,12 @@ mod everything {
     }
 }
 
-const EVERYTHING: &str = concat!(module_path!(), "::everything");
+const ALL_KINDS_MODULE: &str = concat!(module_path!(), "::all_kinds");
 
 #[derive(Default)]
-struct Lines(Mutex<Vec<(LogLevel, String)>>);
+struct LogBuffer(Mutex<Vec<(LogLevel, String)>>);
 
-impl LogSink for Lines {
+impl LogSink for LogBuffer {
     fn enabled(&self, _: LogLevel) -> bool {
         true
     }
@@ -163,16 +163,16 @@ impl LogSink for Lines {
     }
 }
 
-async fn served(builder: ProviderBuilder, lines: &Arc<Lines>) -> GetProviderSchemaResponse {
+async fn fetch_schema(builder: ProviderBuilder, lines: &Arc<LogBuffer>) -> GetProviderSchemaResponse {
     let call = Call::new().with_log(Arc::clone(lines) as Arc<dyn LogSink>);
     builder.build().unwrap().get_provider_schema(&call, GetProviderSchemaRequest::default()).await.unwrap()
 }
 
 #[tokio::test]
 async fn matches_manual_registration() {
-    use everything::{Store, Things, upper};
-    let lines = Arc::new(Lines::default());
-    let found = served(ProviderBuilder::new("all").discover_in(EVERYTHING), &lines).await;
+    use all_kinds::{Store, Things, upper};
+    let lines = Arc::new(LogBuffer::default());
+    let found = fetch_schema(ProviderBuilder::new("all").discover_in(ALL_KINDS_MODULE), &lines).await;
     let by_hand = ProviderBuilder::new("all")
         .add_resource("all_thing", Things)
         .add_data_source("all_thing", Things)
@@ -182,7 +182,7 @@ async fn matches_manual_registration() {
         .add_state_store::<Store>("all_store")
         .add_capability("place", Things)
         .add_function::<upper>();
-    let by_hand = served(by_hand, &Arc::default()).await;
+    let by_hand = fetch_schema(by_hand, &Arc::default()).await;
     assert_eq!(found.diagnostics, by_hand.diagnostics);
     assert_eq!(found.schema, by_hand.schema);
     let schema = &found.schema;
@@ -208,16 +208,16 @@ async fn matches_manual_registration() {
 #[test]
 fn is_idempotent_and_scoped_to_module() {
     let hub = Hub::new();
-    assert_eq!(hub.discover(EVERYTHING).added.len(), 8);
-    let again = hub.discover(EVERYTHING);
+    assert_eq!(hub.discover(ALL_KINDS_MODULE).added.len(), 8);
+    let again = hub.discover(ALL_KINDS_MODULE);
     assert_eq!((again.added.len(), again.known), (0, 8));
     assert_eq!(hub.list(None).len(), 8);
-    assert_eq!(Hub::new().discover("denobridge_framework::discovery::tests::every").added.len(), 0);
+    assert_eq!(Hub::new().discover("denobridge_framework::discovery::tests::all").added.len(), 0);
 }
 
 #[tokio::test]
 async fn skips_failed_constructors_with_warning() {
-    let make: fn() -> Result<Component, String> = || Ok(Component::data_source(everything::Things));
+    let make: fn() -> Result<Component, String> = || Ok(Component::data_source(all_kinds::Things));
     let marked = |name: &'static str, make| Marker::new(ComponentKind::DataSource, name, "here", make);
     let markers = [
         marked("all_broken", || Err("the file is not there".to_owned())),
@@ -226,11 +226,11 @@ async fn skips_failed_constructors_with_warning() {
         marked("all_whole", make),
     ];
     let hub = Arc::new(Hub::new());
-    let found = hub.discover_among(&markers, "");
+    let found = hub.discover_markers(&markers, "");
     assert_eq!(found.added, ["data source all_whole"]);
     assert_eq!(found.left_out.len(), 3);
-    hub.discover_among(&markers, "");
-    let served = served(ProviderBuilder::new("all").hub(hub), &Arc::default()).await;
+    hub.discover_markers(&markers, "");
+    let served = fetch_schema(ProviderBuilder::new("all").hub(hub), &Arc::default()).await;
     assert_eq!(served.schema.data_sources.keys().map(|name| &**name).collect::<Vec<_>>(), ["all_whole"]);
     let told: Vec<String> = served.diagnostics.into_iter().map(|warning| warning.detail).collect();
     assert_eq!(told.len(), 3, "{told:?}");

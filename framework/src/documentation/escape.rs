@@ -3,13 +3,13 @@
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 /// Markdown in which HTML, such as the placeholder in `<name>.example.org`, shows as text. Line breaks remain.
-pub(super) fn contained(markdown: &str) -> String {
+pub(super) fn escape_markdown(markdown: &str) -> String {
     let mut text = markdown.to_owned();
     // Escaping the start of an HTML block turns its other lines into Markdown, so parse again.
     while let Some(at) = first_tag(&text) {
         text.replace_range(at..=at, "&lt;");
     }
-    match open_fence(&text) {
+    match unclosed_fence(&text) {
         Some(fence) => format!("{text}\n{fence}"),
         None => text,
     }
@@ -25,7 +25,7 @@ fn first_tag(text: &str) -> Option<usize> {
 }
 
 /// The fence of a code block that would continue past the end of the text.
-fn open_fence(text: &str) -> Option<String> {
+fn unclosed_fence(text: &str) -> Option<String> {
     let continued = format!("{text}\n\nnext");
     let (_, range) = Parser::new(&continued).into_offset_iter().find(|(event, range)| {
         matches!(event, Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(_)))) && range.end == continued.len()
@@ -47,7 +47,7 @@ mod tests {
             ("````hcl\n<a>", "````hcl\n<a>\n````"),
             ("```\n<a>\n```", "```\n<a>\n```"),
         ] {
-            assert_eq!(contained(text), expected);
+            assert_eq!(escape_markdown(text), expected);
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::page::MARK;
+use super::page::GENERATED_MARKER;
 use super::{Error, Page, PageKind};
 
 /// Writes the pages under `root` and removes stale generated pages. Other files are preserved.
@@ -14,11 +14,11 @@ use super::{Error, Page, PageKind};
 pub fn write(root: &Path, pages: &[Page]) -> Result<(), Error> {
     for page in pages {
         let path = root.join(&page.path);
-        if read(&path)?.as_deref() != Some(page.text.as_str()) {
-            replace(&path, &page.text).map_err(|error| Error::file(&path, &error))?;
+        if read_normalized(&path)?.as_deref() != Some(page.text.as_str()) {
+            write_atomically(&path, &page.text).map_err(|error| Error::file(&path, &error))?;
         }
     }
-    for page in left_over(root, pages)? {
+    for page in find_stale_pages(root, pages)? {
         let path = root.join(page);
         fs::remove_file(&path).map_err(|error| Error::file(&path, &error))?;
     }
@@ -32,23 +32,25 @@ pub fn write(root: &Path, pages: &[Page]) -> Result<(), Error> {
 pub fn check(root: &Path, pages: &[Page]) -> Result<(), Error> {
     let mut differences = Vec::new();
     for page in pages {
-        match read(&root.join(&page.path))? {
+        match read_normalized(&root.join(&page.path))? {
             None => differences.push(format!("{}: missing", page.path)),
             Some(text) if text == page.text => {}
-            Some(text) => differences.push(format!("{}: differs at line {}", page.path, line(&text, &page.text))),
+            Some(text) => {
+                differences.push(format!("{}: differs at line {}", page.path, first_differing_line(&text, &page.text)))
+            }
         }
     }
-    differences.extend(left_over(root, pages)?.into_iter().map(|page| format!("{page}: no matching component")));
+    differences.extend(find_stale_pages(root, pages)?.into_iter().map(|page| format!("{page}: no matching component")));
     if differences.is_empty() { Ok(()) } else { Err(Error::NotCurrent { differences }) }
 }
 
 /// The first line that differs, counted from one.
-fn line(one: &str, other: &str) -> usize {
+fn first_differing_line(one: &str, other: &str) -> usize {
     one.lines().zip(other.lines()).take_while(|(one, other)| one == other).count() + 1
 }
 
 /// Finds generated files that are not in `pages`.
-fn left_over(root: &Path, pages: &[Page]) -> Result<BTreeSet<String>, Error> {
+fn find_stale_pages(root: &Path, pages: &[Page]) -> Result<BTreeSet<String>, Error> {
     let mut found = BTreeSet::new();
     for kind in PageKind::ALL {
         let folder = format!("docs/{}", kind.folder());
@@ -60,7 +62,9 @@ fn left_over(root: &Path, pages: &[Page]) -> Result<BTreeSet<String>, Error> {
             let name = entry.map_err(|error| Error::file(&root.join(&folder), &error))?.file_name();
             let path = format!("{folder}/{}", name.to_string_lossy());
             let is_page = path.ends_with(".md") && !pages.iter().any(|page| page.path == path);
-            if is_page && read(&root.join(&path))?.is_some_and(|text| text.lines().nth(1) == Some(MARK)) {
+            if is_page
+                && read_normalized(&root.join(&path))?.is_some_and(|text| text.lines().nth(1) == Some(GENERATED_MARKER))
+            {
                 found.insert(path);
             }
         }
@@ -69,7 +73,7 @@ fn left_over(root: &Path, pages: &[Page]) -> Result<BTreeSet<String>, Error> {
 }
 
 /// Reads a file and normalizes its line endings. Returns `None` if it does not exist.
-fn read(path: &Path) -> Result<Option<String>, Error> {
+fn read_normalized(path: &Path) -> Result<Option<String>, Error> {
     match fs::read_to_string(path) {
         Ok(text) => Ok(Some(text.replace("\r\n", "\n"))),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
@@ -78,7 +82,7 @@ fn read(path: &Path) -> Result<Option<String>, Error> {
 }
 
 /// Writes atomically, so that a file watcher never sees a partial page.
-fn replace(path: &Path, text: &str) -> std::io::Result<()> {
+fn write_atomically(path: &Path, text: &str) -> std::io::Result<()> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }

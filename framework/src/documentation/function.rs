@@ -5,33 +5,33 @@ use denobridge_core::schema::{FunctionParameter, FunctionSignature};
 use super::types;
 
 /// Renders the Signature and Arguments sections.
-pub(super) fn markdown(name: &str, signature: &FunctionSignature) -> String {
-    let mut text = format!("## Signature\n\n```text\n{}\n```\n", line(name, signature));
+pub(super) fn render_sections(name: &str, signature: &FunctionSignature) -> String {
+    let mut text = format!("## Signature\n\n```text\n{}\n```\n", render_signature(name, signature));
     if signature.parameters.is_empty() && signature.variadic.is_none() {
         return text;
     }
     text.push_str("\n## Arguments\n\n");
     for parameter in &signature.parameters {
-        text.push_str(&argument(parameter, ""));
+        text.push_str(&render_argument(parameter, ""));
     }
     if let Some(variadic) = &signature.variadic {
-        text.push_str(&argument(variadic, "Variadic, "));
+        text.push_str(&render_argument(variadic, "Variadic, "));
     }
     text
 }
 
-fn line(name: &str, signature: &FunctionSignature) -> String {
+fn render_signature(name: &str, signature: &FunctionSignature) -> String {
     let positional = signature.parameters.iter().map(|parameter| (parameter, ""));
     let parameters: Vec<String> = positional
         .chain(signature.variadic.iter().map(|variadic| (variadic, "...")))
-        .map(|(parameter, dots)| format!("{} {}{dots}", parameter.name, types::in_signature(&parameter.ty)))
+        .map(|(parameter, dots)| format!("{} {}{dots}", parameter.name, types::signature_type_name(&parameter.ty)))
         .collect();
-    format!("{name}({}) {}", parameters.join(", "), types::in_signature(&signature.returns))
+    format!("{name}({}) {}", parameters.join(", "), types::signature_type_name(&signature.returns))
 }
 
-fn argument(parameter: &FunctionParameter, variadic: &str) -> String {
+fn render_argument(parameter: &FunctionParameter, variadic: &str) -> String {
     let nullable = if parameter.allow_null { ", Nullable" } else { "" };
-    let ty = types::in_words(&parameter.ty);
+    let ty = types::attribute_type_name(&parameter.ty);
     let head = format!("1. `{}` ({variadic}{ty}{nullable})", parameter.name);
     format!("{}\n", super::schema::with_description(head, &parameter.description.text))
 }

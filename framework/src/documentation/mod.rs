@@ -22,7 +22,7 @@ mod folder;
 mod function;
 mod kind;
 mod page;
-mod plain;
+mod plain_text;
 mod problem;
 mod schema;
 mod sources;
@@ -44,10 +44,10 @@ pub use self::problem::{Error, Problem};
 pub use self::sources::Sources;
 
 /// The registry requires pages to be smaller than this many bytes.
-const LARGEST_PAGE: usize = 500_000;
+const MAX_PAGE_BYTES: usize = 500_000;
 
 /// The registry's page limit.
-const MOST_PAGES: usize = 2_000;
+const MAX_PAGES: usize = 2_000;
 
 /// The environment variable that makes [`keep_current`] write files when it is non-empty.
 pub const UPDATE_VARIABLE: &str = "UPDATE_DOCS";
@@ -120,12 +120,12 @@ impl Documentation {
         let mut generated = Generated::default();
         let subjects = self.subjects();
         for subject in &subjects {
-            generated.pages.push(page::page(self, subject, &mut generated.problems));
+            generated.pages.push(page::render_page(self, subject, &mut generated.problems));
         }
-        self.copy_pages_of_people(&mut generated.pages);
+        self.copy_custom_pages(&mut generated.pages);
         generated.pages.sort_by(|one, other| one.path.cmp(&other.path));
-        generated.problems.extend(self.sources.examples_of_nothing(&subjects));
-        generated.problems.extend(problem::beyond_the_registry(&generated.pages));
+        generated.problems.extend(self.sources.orphaned_examples(&subjects));
+        generated.problems.extend(problem::check_registry_limits(&generated.pages));
         generated
     }
 
@@ -158,8 +158,8 @@ impl Documentation {
     }
 
     /// Copies `templates/**/*.md`. A custom page overrides a generated page with the same path.
-    fn copy_pages_of_people(&self, pages: &mut Vec<Page>) {
-        for (path, text) in self.sources.pages_of_people() {
+    fn copy_custom_pages(&self, pages: &mut Vec<Page>) {
+        for (path, text) in self.sources.custom_pages() {
             pages.retain(|page| page.path != path);
             pages.push(Page { path, text: text.to_owned() });
         }

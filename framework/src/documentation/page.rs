@@ -2,23 +2,26 @@
 
 use denobridge_core::schema::{Description, DescriptionKind};
 
-use super::escape::contained;
+use super::escape::escape_markdown;
 use super::sources::Example;
-use super::{Content, Documentation, Page, PageKind, Problem, Subject, function, plain, schema};
+use super::{Content, Documentation, Page, PageKind, Problem, Subject, function, plain_text, schema};
 
 /// Identifies generated pages on disk. Only pages with this exact line are ever removed.
-pub(super) const MARK: &str = "# Generated from the provider's schema. Changes are lost; write them into the schema.";
+pub(super) const GENERATED_MARKER: &str =
+    "# Generated from the provider's schema. Changes are lost; write them into the schema.";
 
 /// Renders the page for `subject` and adds invalid examples to `problems`.
-pub(super) fn page(documentation: &Documentation, subject: &Subject<'_>, problems: &mut Vec<Problem>) -> Page {
+pub(super) fn render_page(documentation: &Documentation, subject: &Subject<'_>, problems: &mut Vec<Problem>) -> Page {
     let writer = PageWriter { documentation, subject };
     let mut sections = vec![writer.front_matter(), writer.title()];
-    sections.extend(writer.deprecation().as_deref().map(contained));
-    sections.extend(writer.description().as_deref().map(contained));
+    sections.extend(writer.deprecation().as_deref().map(escape_markdown));
+    sections.extend(writer.description().as_deref().map(escape_markdown));
     sections.extend(writer.examples(problems));
     match subject.content {
-        Content::Schema(content) => sections.push(schema::markdown(&content.block, subject.kind == PageKind::Resource)),
-        Content::Function(signature) => sections.push(function::markdown(subject.name, signature)),
+        Content::Schema(content) => {
+            sections.push(schema::render_schema(&content.block, subject.kind == PageKind::Resource))
+        }
+        Content::Function(signature) => sections.push(function::render_sections(subject.name, signature)),
     }
     if subject.kind == PageKind::Resource {
         sections.extend(writer.import(problems));
@@ -45,12 +48,13 @@ impl PageWriter<'_> {
         };
         let key = (kind, subject.name.to_owned());
         let subcategory = documentation.subcategories.get(&key).map_or("", String::as_str);
-        let mut lines = vec!["---".to_owned(), MARK.to_owned(), format!("page_title: {}", quoted(&title))];
+        let mut lines =
+            vec!["---".to_owned(), GENERATED_MARKER.to_owned(), format!("page_title: {}", yaml_string(&title))];
         // The page of the provider is in no category.
         if kind != PageKind::Provider {
-            lines.push(format!("subcategory: {}", quoted(subcategory)));
+            lines.push(format!("subcategory: {}", yaml_string(subcategory)));
         }
-        lines.push(format!("description: {}", block_text(&self.summary())));
+        lines.push(format!("description: {}", yaml_block(&self.summary())));
         lines.push("---".to_owned());
         lines.join("\n")
     }
@@ -58,8 +62,10 @@ impl PageWriter<'_> {
     /// The description for lists and search results.
     fn summary(&self) -> String {
         match self.subject.content {
-            Content::Schema(schema) => as_plain(&schema.block.description),
-            Content::Function(signature) if signature.summary.trim().is_empty() => as_plain(&signature.description),
+            Content::Schema(schema) => plain_description(&schema.block.description),
+            Content::Function(signature) if signature.summary.trim().is_empty() => {
+                plain_description(&signature.description)
+            }
             Content::Function(signature) => signature.summary.trim().to_owned(),
         }
     }
@@ -92,7 +98,8 @@ impl PageWriter<'_> {
 
     fn examples(&self, problems: &mut Vec<Problem>) -> Option<String> {
         let examples = self.documentation.sources.examples(self.subject.kind, self.subject.name);
-        let blocks: Vec<String> = examples.iter().filter_map(|example| code("terraform", example, problems)).collect();
+        let blocks: Vec<String> =
+            examples.iter().filter_map(|example| render_code_block("terraform", example, problems)).collect();
         (!blocks.is_empty()).then(|| format!("## Example Usage\n\n{}", blocks.join("\n\n")))
     }
 
@@ -103,13 +110,15 @@ impl PageWriter<'_> {
         if let Some(example) = source("import-by-identity.tf") {
             ways.extend(self.import_by_identity(&example, problems));
         }
-        if let Some(block) = source("import-by-string-id.tf").and_then(|file| code("terraform", &file, problems)) {
+        if let Some(block) =
+            source("import-by-string-id.tf").and_then(|file| render_code_block("terraform", &file, problems))
+        {
             ways.push(format!(
-                "With an [`import` block]({ABOUT_IMPORT}) and an id (Terraform 1.5 or later):\n\n{block}"
+                "With an [`import` block]({IMPORT_DOCS_URL}) and an id (Terraform 1.5 or later):\n\n{block}"
             ));
         }
-        if let Some(block) = source("import.sh").and_then(|file| code("shell", &file, problems)) {
-            ways.push(format!("With [`terraform import`]({ABOUT_IMPORT_COMMAND}):\n\n{block}"));
+        if let Some(block) = source("import.sh").and_then(|file| render_code_block("shell", &file, problems)) {
+            ways.push(format!("With [`terraform import`]({IMPORT_COMMAND_DOCS_URL}):\n\n{block}"));
         }
         (!ways.is_empty()).then(|| format!("## Import\n\n{}", ways.join("\n\n")))
     }
@@ -120,17 +129,17 @@ impl PageWriter<'_> {
             problems.push(Problem::NoIdentity { path: example.path.to_owned(), resource });
             return None;
         };
-        let block = code("terraform", example, problems)?;
-        let attributes = schema::identity_markdown(identity);
-        let head = format!("With an [`import` block]({ABOUT_IMPORT}) and an identity (Terraform 1.12 or later):");
+        let block = render_code_block("terraform", example, problems)?;
+        let attributes = schema::render_identity(identity);
+        let head = format!("With an [`import` block]({IMPORT_DOCS_URL}) and an identity (Terraform 1.12 or later):");
         Some(format!("{head}\n\n{block}\n\n{}", attributes.trim_end()))
     }
 }
 
-const ABOUT_IMPORT: &str = "https://developer.hashicorp.com/terraform/language/import";
-const ABOUT_IMPORT_COMMAND: &str = "https://developer.hashicorp.com/terraform/cli/commands/import";
+const IMPORT_DOCS_URL: &str = "https://developer.hashicorp.com/terraform/language/import";
+const IMPORT_COMMAND_DOCS_URL: &str = "https://developer.hashicorp.com/terraform/cli/commands/import";
 
-fn code(language: &str, example: &Example<'_>, problems: &mut Vec<Problem>) -> Option<String> {
+fn render_code_block(language: &str, example: &Example<'_>, problems: &mut Vec<Problem>) -> Option<String> {
     let text = example.text.trim();
     if text.is_empty() {
         problems.push(Problem::EmptyExample { path: example.path.to_owned() });
@@ -139,20 +148,20 @@ fn code(language: &str, example: &Example<'_>, problems: &mut Vec<Problem>) -> O
     Some(format!("```{language}\n{text}\n```"))
 }
 
-fn as_plain(description: &Description) -> String {
+fn plain_description(description: &Description) -> String {
     match description.kind {
         DescriptionKind::Plain => description.text.trim().to_owned(),
-        DescriptionKind::Markdown => plain::plain(&description.text),
+        DescriptionKind::Markdown => plain_text::to_plain_text(&description.text),
     }
 }
 
 /// Formats a double-quoted YAML string.
-fn quoted(text: &str) -> String {
+fn yaml_string(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
 /// Formats a YAML literal block, which needs no escaping.
-fn block_text(text: &str) -> String {
+fn yaml_block(text: &str) -> String {
     if text.is_empty() {
         return "\"\"".to_owned();
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use thiserror::Error;
 
-use super::{LARGEST_PAGE, MOST_PAGES, Page};
+use super::{MAX_PAGE_BYTES, MAX_PAGES, Page};
 
 /// A problem with the documentation sources or the generated pages.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub enum Problem {
         resource: String,
     },
     /// A page exceeds the registry's size limit.
-    #[error("{path} is {size} bytes; Terraform Registry pages must be smaller than {LARGEST_PAGE} bytes")]
+    #[error("{path} is {size} bytes; Terraform Registry pages must be smaller than {MAX_PAGE_BYTES} bytes")]
     PageTooLarge {
         /// The page's path.
         path: String,
@@ -38,7 +38,7 @@ pub enum Problem {
         size: usize,
     },
     /// The page count exceeds the registry's limit.
-    #[error("the documentation has {count} pages, which exceeds the Terraform Registry limit of {MOST_PAGES}")]
+    #[error("the documentation has {count} pages, which exceeds the Terraform Registry limit of {MAX_PAGES}")]
     TooManyPages {
         /// The number of pages.
         count: usize,
@@ -46,11 +46,11 @@ pub enum Problem {
 }
 
 /// Checks the pages against the registry's limits.
-pub(super) fn beyond_the_registry(pages: &[Page]) -> Vec<Problem> {
-    let too_large = pages.iter().filter(|page| page.text.len() >= LARGEST_PAGE);
+pub(super) fn check_registry_limits(pages: &[Page]) -> Vec<Problem> {
+    let too_large = pages.iter().filter(|page| page.text.len() >= MAX_PAGE_BYTES);
     let mut problems: Vec<Problem> =
         too_large.map(|page| Problem::PageTooLarge { path: page.path.clone(), size: page.text.len() }).collect();
-    if pages.len() > MOST_PAGES {
+    if pages.len() > MAX_PAGES {
         problems.push(Problem::TooManyPages { count: pages.len() });
     }
     problems
@@ -74,7 +74,7 @@ pub enum Error {
         message: String,
     },
     /// The sources or pages are invalid.
-    #[error("invalid documentation:{}", listed(.problems))]
+    #[error("invalid documentation:{}", bullet_list(.problems))]
     Problems {
         /// All problems found.
         problems: Vec<Problem>,
@@ -83,7 +83,7 @@ pub enum Error {
     #[error(
         "the documentation is out of date:{1}\nhint: rerun with {0}=1 to regenerate it",
         super::UPDATE_VARIABLE,
-        listed(.differences)
+        bullet_list(.differences)
     )]
     NotCurrent {
         /// `docs/resources/thing.md: missing`, one for each page.
@@ -97,6 +97,6 @@ impl Error {
     }
 }
 
-fn listed<T: ToString>(items: &[T]) -> String {
+fn bullet_list<T: ToString>(items: &[T]) -> String {
     items.iter().map(|item| format!("\n  - {}", item.to_string())).collect()
 }

@@ -7,22 +7,25 @@ use denobridge_core::schema::{
     Annotations, Attribute, AttributeType, Block, IdentityAttribute, IdentitySchema, NestedBlock, Nesting,
 };
 
-use super::escape::contained;
+use super::escape::escape_markdown;
 use super::types;
 
-const ABOUT_WRITE_ONLY: &str =
+const WRITE_ONLY_DOCS_URL: &str =
     "https://developer.hashicorp.com/terraform/language/resources/ephemeral#write-only-arguments";
 
 /// Renders a component's Schema section.
-pub(super) fn markdown(block: &Block, is_resource: bool) -> String {
+pub(super) fn render_schema(block: &Block, is_resource: bool) -> String {
     let mut writer = Writer { text: "## Schema\n\n".to_owned(), is_resource };
-    writer.children(&[], block.attributes.iter().map(Child::Attribute).chain(block.blocks.iter().map(Child::Block)));
+    writer.write_children(
+        &[],
+        block.attributes.iter().map(Child::Attribute).chain(block.blocks.iter().map(Child::Block)),
+    );
     let text = writer.text.trim_end();
     format!("{text}\n")
 }
 
 /// Renders the Identity Schema section.
-pub(super) fn identity_markdown(identity: &IdentitySchema) -> String {
+pub(super) fn render_identity(identity: &IdentitySchema) -> String {
     let mut text = "### Identity Schema\n".to_owned();
     let required = |attribute: &&IdentityAttribute| attribute.required_for_import;
     let optional = |attribute: &&IdentityAttribute| !attribute.required_for_import;
@@ -36,7 +39,7 @@ pub(super) fn identity_markdown(identity: &IdentitySchema) -> String {
             let _ = write!(text, "\n#### {heading}\n\n");
         }
         for attribute in members {
-            let head = format!("- `{}` ({})", attribute.name, types::in_words(&attribute.ty));
+            let head = format!("- `{}` ({})", attribute.name, types::attribute_type_name(&attribute.ty));
             let _ = writeln!(text, "{}", with_description(head, &attribute.description));
         }
     }
@@ -46,7 +49,7 @@ pub(super) fn identity_markdown(identity: &IdentitySchema) -> String {
 /// Appends the description to `head`, indenting continuation lines to keep them in the list item.
 pub(super) fn with_description(head: String, description: &str) -> String {
     let mut text = head;
-    for (index, line) in contained(description.trim()).lines().enumerate() {
+    for (index, line) in escape_markdown(description.trim()).lines().enumerate() {
         let is_flush = !line.starts_with([' ', '\t']) && !line.trim().is_empty();
         text.push_str(match index {
             0 => " ",
@@ -75,7 +78,7 @@ impl Section {
     }
 
     /// An attribute without flags is optional, as elsewhere in the framework.
-    fn of(attribute: &Attribute, is_root: bool) -> Self {
+    fn for_attribute(attribute: &Attribute, is_root: bool) -> Self {
         if attribute.required {
             Self::Required
         } else if is_root && is_undescribed_id(attribute) || attribute.computed && !attribute.optional {
@@ -85,7 +88,7 @@ impl Section {
         }
     }
 
-    fn of_block(block: &NestedBlock) -> Self {
+    fn for_block(block: &NestedBlock) -> Self {
         if block.min_items > 0 {
             Self::Required
         } else if block.block.computed || !is_empty(&block.block) && is_read_only(&block.block) {
@@ -106,8 +109,8 @@ fn is_empty(block: &Block) -> bool {
 }
 
 fn is_read_only(block: &Block) -> bool {
-    block.attributes.iter().all(|attribute| Section::of(attribute, false) == Section::ReadOnly)
-        && block.blocks.iter().all(|nested| Section::of_block(nested) == Section::ReadOnly)
+    block.attributes.iter().all(|attribute| Section::for_attribute(attribute, false) == Section::ReadOnly)
+        && block.blocks.iter().all(|nested| Section::for_block(nested) == Section::ReadOnly)
 }
 
 fn has_write_only(block: &Block) -> bool {
@@ -131,8 +134,8 @@ impl<'s> Child<'s> {
 
     fn section(self, is_root: bool) -> Section {
         match self {
-            Self::Attribute(attribute) => Section::of(attribute, is_root),
-            Self::Block(block) => Section::of_block(block),
+            Self::Attribute(attribute) => Section::for_attribute(attribute, is_root),
+            Self::Block(block) => Section::for_block(block),
         }
     }
 
@@ -149,7 +152,7 @@ impl<'s> Child<'s> {
             Self::Block(block) => Some(Content::Block(&block.block)),
             Self::Attribute(attribute) => match &attribute.ty {
                 AttributeType::Nested(nested) => Some(Content::Attributes(&nested.attributes)),
-                AttributeType::Plain(ty) => types::object_inside(ty).map(Content::Object),
+                AttributeType::Plain(ty) => types::nested_object_type(ty).map(Content::Object),
             },
         }
     }
@@ -169,14 +172,14 @@ enum Content<'s> {
 }
 
 /// A nested schema to render after the section that links to it.
-struct Below<'s> {
+struct NestedSchema<'s> {
     anchor: String,
     path: Vec<&'s str>,
     content: Content<'s>,
     section: Section,
 }
 
-impl<'s> Below<'s> {
+impl<'s> NestedSchema<'s> {
     fn new(anchor_prefix: &str, parents: &[&'s str], name: &'s str, content: Content<'s>, section: Section) -> Self {
         let path: Vec<&str> = parents.iter().copied().chain([name]).collect();
         Self { anchor: format!("{anchor_prefix}--{}", path.join("--")), path, content, section }
@@ -194,7 +197,7 @@ struct Writer {
 }
 
 impl Writer {
-    fn children<'s>(&mut self, parents: &[&'s str], children: impl Iterator<Item = Child<'s>>) {
+    fn write_children<'s>(&mut self, parents: &[&'s str], children: impl Iterator<Item = Child<'s>>) {
         let is_root = parents.is_empty();
         let mut children: Vec<Child<'_>> = children.collect();
         children.sort_by_key(|child| child.name());
@@ -205,71 +208,73 @@ impl Writer {
             if members.is_empty() {
                 continue;
             }
-            self.heading(section, is_root);
+            self.write_heading(section, is_root);
             if members.iter().any(|child| child.has_write_only()) {
                 let _ = write!(
                     self.text,
-                    "> **Note:** [write-only]({ABOUT_WRITE_ONLY}) needs Terraform 1.11 or later.\n\n"
+                    "> **Note:** [write-only]({WRITE_ONLY_DOCS_URL}) needs Terraform 1.11 or later.\n\n"
                 );
             }
             for child in members {
                 let content = child.content();
-                let nested =
-                    content.map(|content| Below::new(child.anchor_prefix(), parents, child.name(), content, section));
-                let link = nested.as_ref().map(Below::link).unwrap_or_default();
-                let _ = writeln!(self.text, "{}{link}", item(child, is_root, section, self.is_resource));
+                let nested = content
+                    .map(|content| NestedSchema::new(child.anchor_prefix(), parents, child.name(), content, section));
+                let link = nested.as_ref().map(NestedSchema::link).unwrap_or_default();
+                let _ = writeln!(self.text, "{}{link}", render_item(child, is_root, section, self.is_resource));
                 below.extend(nested);
             }
             self.text.push('\n');
         }
-        self.below(below);
+        self.write_nested_schemas(below);
     }
 
-    fn heading(&mut self, section: Section, is_root: bool) {
+    fn write_heading(&mut self, section: Section, is_root: bool) {
         let title = section.title();
         let _ = if is_root { write!(self.text, "### {title}\n\n") } else { write!(self.text, "{title}:\n\n") };
     }
 
-    fn below(&mut self, below: Vec<Below<'_>>) {
+    fn write_nested_schemas(&mut self, below: Vec<NestedSchema<'_>>) {
         for nested in below {
             let path = nested.path.join(".");
             let _ = write!(self.text, "<a id=\"{}\"></a>\n### Nested Schema for `{path}`\n\n", nested.anchor);
             match nested.content {
                 Content::Block(block) => {
                     let blocks = block.blocks.iter().map(Child::Block);
-                    self.children(&nested.path, block.attributes.iter().map(Child::Attribute).chain(blocks));
+                    self.write_children(&nested.path, block.attributes.iter().map(Child::Attribute).chain(blocks));
                 }
                 Content::Attributes(attributes) => {
-                    self.children(&nested.path, attributes.iter().map(Child::Attribute));
+                    self.write_children(&nested.path, attributes.iter().map(Child::Attribute));
                 }
-                Content::Object(object) => self.object(&nested.path, object, nested.section),
+                Content::Object(object) => self.write_object(&nested.path, object, nested.section),
             }
         }
     }
 
     /// The attributes of an object type have no flags of their own: the section is that of the attribute that holds them.
-    fn object<'s>(&mut self, parents: &[&'s str], object: &'s ObjectType, section: Section) {
-        self.heading(section, false);
+    fn write_object<'s>(&mut self, parents: &[&'s str], object: &'s ObjectType, section: Section) {
+        self.write_heading(section, false);
         let mut below = Vec::new();
         for (name, ty) in &object.attributes {
-            let content = types::object_inside(ty).map(Content::Object);
-            let nested = content.map(|content| Below::new("nestedobjatt", parents, name, content, section));
-            let link = nested.as_ref().map(Below::link).unwrap_or_default();
-            let _ = writeln!(self.text, "- `{name}` ({}){link}", types::in_words(ty));
+            let content = types::nested_object_type(ty).map(Content::Object);
+            let nested = content.map(|content| NestedSchema::new("nestedobjatt", parents, name, content, section));
+            let link = nested.as_ref().map(NestedSchema::link).unwrap_or_default();
+            let _ = writeln!(self.text, "- `{name}` ({}){link}", types::attribute_type_name(ty));
             below.extend(nested);
         }
         self.text.push('\n');
-        self.below(below);
+        self.write_nested_schemas(below);
     }
 }
 
-fn item(child: Child<'_>, is_root: bool, section: Section, is_resource: bool) -> String {
+fn render_item(child: Child<'_>, is_root: bool, section: Section, is_resource: bool) -> String {
     let (marks, description, deprecation) = match child {
-        Child::Attribute(attribute) => {
-            (attribute_marks(attribute), attribute_description(attribute, is_root, is_resource), &attribute.deprecation)
-        }
+        Child::Attribute(attribute) => (
+            attribute_labels(attribute),
+            attribute_description(attribute, is_root, is_resource),
+            &attribute.deprecation,
+        ),
         Child::Block(block) => {
-            (block_marks(block, section), block.block.description.text.trim().to_owned(), &block.block.deprecation)
+            (block_labels(block, section), block.block.description.text.trim().to_owned(), &block.block.deprecation)
         }
     };
     let head = format!("- `{}` ({})", child.name(), marks.join(", "));
@@ -280,12 +285,12 @@ fn item(child: Child<'_>, is_root: bool, section: Section, is_resource: bool) ->
     text
 }
 
-fn attribute_marks(attribute: &Attribute) -> Vec<String> {
+fn attribute_labels(attribute: &Attribute) -> Vec<String> {
     let ty = match &attribute.ty {
-        AttributeType::Plain(ty) => types::in_words(ty),
-        AttributeType::Nested(nested) => format!("Attributes{}", nesting(nested.nesting)),
+        AttributeType::Plain(ty) => types::attribute_type_name(ty),
+        AttributeType::Nested(nested) => format!("Attributes{}", nesting_suffix(nested.nesting)),
     };
-    let write_only = format!("[Write-only]({ABOUT_WRITE_ONLY})");
+    let write_only = format!("[Write-only]({WRITE_ONLY_DOCS_URL})");
     let flags = [
         (attribute.sensitive, "Sensitive"),
         (attribute.deprecation.is_some(), "Deprecated"),
@@ -295,8 +300,8 @@ fn attribute_marks(attribute: &Attribute) -> Vec<String> {
     [ty].into_iter().chain(flags).collect()
 }
 
-fn block_marks(block: &NestedBlock, section: Section) -> Vec<String> {
-    let mut marks = vec![format!("Block{}", nesting(block.nesting))];
+fn block_labels(block: &NestedBlock, section: Section) -> Vec<String> {
+    let mut marks = vec![format!("Block{}", nesting_suffix(block.nesting))];
     match block.nesting {
         Nesting::Single | Nesting::Group => marks.push(
             match section {
@@ -315,7 +320,7 @@ fn block_marks(block: &NestedBlock, section: Section) -> Vec<String> {
     marks
 }
 
-fn nesting(nesting: Nesting) -> &'static str {
+fn nesting_suffix(nesting: Nesting) -> &'static str {
     match nesting {
         Nesting::Single | Nesting::Group => "",
         Nesting::List => " List",
@@ -329,7 +334,8 @@ fn attribute_description(attribute: &Attribute, is_root: bool, is_resource: bool
     if is_root && is_undescribed_id(attribute) {
         text.push_str("Identifies the object.");
     }
-    let known = attribute.annotations.iter().flat_map(|annotations| facts(annotations, attribute, is_resource));
+    let known =
+        attribute.annotations.iter().flat_map(|annotations| describe_annotations(annotations, attribute, is_resource));
     for fact in known {
         if !text.is_empty() {
             text.push(' ');
@@ -340,7 +346,7 @@ fn attribute_description(attribute: &Attribute, is_root: bool, is_resource: bool
 }
 
 /// Describes an attribute's annotations. Sensitive defaults are omitted.
-fn facts(annotations: &Annotations, attribute: &Attribute, is_resource: bool) -> Vec<String> {
+fn describe_annotations(annotations: &Annotations, attribute: &Attribute, is_resource: bool) -> Vec<String> {
     let literal = |value: &denobridge_core::cty::Value| {
         let json = json::to_json(value, &value.ty()).map(|json| json.to_string());
         json.map(|json| format!("`{json}`")).ok()
@@ -353,7 +359,7 @@ fn facts(annotations: &Annotations, attribute: &Attribute, is_resource: bool) ->
         let subject = if is_of_elements { "Each element is one" } else { "One" };
         facts.push(format!("{subject} of {}.", allowed.join(", ")));
     }
-    let union: Vec<String> = annotations.union_of.iter().map(types::in_words).collect();
+    let union: Vec<String> = annotations.union_of.iter().map(types::attribute_type_name).collect();
     if !union.is_empty() && ty == Type::Dynamic {
         facts.push(format!("One of the types {}.", union.join(", ")));
     }

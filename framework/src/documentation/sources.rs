@@ -82,7 +82,7 @@ impl Sources {
     }
 
     /// Returns the output path and content of each custom page.
-    pub(super) fn pages_of_people(&self) -> impl Iterator<Item = (String, &str)> {
+    pub(super) fn custom_pages(&self) -> impl Iterator<Item = (String, &str)> {
         self.0.iter().filter_map(|(path, text)| {
             let page = path.strip_prefix("templates/").filter(|page| page.ends_with(".md"))?;
             Some((format!("docs/{page}"), text.as_str()))
@@ -90,7 +90,7 @@ impl Sources {
     }
 
     /// Finds examples that match no component.
-    pub(super) fn examples_of_nothing(&self, subjects: &[Subject<'_>]) -> Vec<Problem> {
+    pub(super) fn orphaned_examples(&self, subjects: &[Subject<'_>]) -> Vec<Problem> {
         let folders: Vec<String> = subjects.iter().map(|subject| subject.kind.example_folder(subject.name)).collect();
         let is_of_a_kind = |path: &str| {
             let kind = path.strip_prefix("examples/").and_then(|rest| rest.split_once('/')).map(|(kind, _)| kind);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{Annotations, Attribute, Block, ProviderSchema, Schema};
 
-use super::plain::plain;
+use super::plain_text::to_plain_text;
 use super::*;
 
 fn provider() -> Arc<ProviderSchema> {
@@ -36,7 +36,7 @@ fn plain_text_strips_only_markup() {
         ("> quoted\n\n```sh\nrun --all *\n```\nend", "quoted\nrun --all *\nend"),
         ("`unclosed and [open](", "`unclosed and [open]("),
     ] {
-        assert_eq!(plain(markdown), expected);
+        assert_eq!(to_plain_text(markdown), expected);
     }
 }
 
@@ -89,27 +89,27 @@ fn omits_sensitive_defaults() {
         annotations: Some(Arc::new(annotations)),
         ..Attribute::new("key", Type::String)
     };
-    let text = schema::markdown(&Block { attributes: vec![key], ..Block::default() }, true);
+    let text = schema::render_schema(&Block { attributes: vec![key], ..Block::default() }, true);
     assert_eq!(text, "## Schema\n\n### Optional\n\n- `key` (String, Sensitive)\n");
 }
 
 #[test]
 fn reports_pages_exceeding_registry_limits() {
     let page = |number: usize, size: usize| Page { path: format!("docs/{number}.md"), text: "x".repeat(size) };
-    let mut pages: Vec<Page> = (0..MOST_PAGES).map(|number| page(number, 1)).collect();
-    pages[3] = page(3, LARGEST_PAGE - 1);
-    assert_eq!(problem::beyond_the_registry(&pages), []);
-    pages.push(page(MOST_PAGES, LARGEST_PAGE));
-    let path = format!("docs/{MOST_PAGES}.md");
+    let mut pages: Vec<Page> = (0..MAX_PAGES).map(|number| page(number, 1)).collect();
+    pages[3] = page(3, MAX_PAGE_BYTES - 1);
+    assert_eq!(problem::check_registry_limits(&pages), []);
+    pages.push(page(MAX_PAGES, MAX_PAGE_BYTES));
+    let path = format!("docs/{MAX_PAGES}.md");
     let expected =
-        [Problem::PageTooLarge { path, size: LARGEST_PAGE }, Problem::TooManyPages { count: MOST_PAGES + 1 }];
-    assert_eq!(problem::beyond_the_registry(&pages), expected);
+        [Problem::PageTooLarge { path, size: MAX_PAGE_BYTES }, Problem::TooManyPages { count: MAX_PAGES + 1 }];
+    assert_eq!(problem::check_registry_limits(&pages), expected);
 }
 
 /// A folder that goes with the test.
-struct Folder(PathBuf);
+struct TempDir(PathBuf);
 
-impl Folder {
+impl TempDir {
     fn new(name: &str) -> Self {
         let path = std::env::temp_dir().join(format!("denobridge-documentation-{name}-{}", std::process::id()));
         let _ = std::fs::remove_dir_all(&path);
@@ -118,7 +118,7 @@ impl Folder {
     }
 }
 
-impl Drop for Folder {
+impl Drop for TempDir {
     fn drop(&mut self) {
         let _ = std::fs::remove_dir_all(&self.0);
     }
@@ -126,7 +126,7 @@ impl Drop for Folder {
 
 #[test]
 fn detects_drift_and_removes_only_generated_pages() {
-    let folder = Folder::new("disk");
+    let folder = TempDir::new("disk");
     let pages = generate(&[]).pages;
     let expected = ["docs/index.md: missing", "docs/resources/thing.md: missing"].map(str::to_owned).to_vec();
     assert_eq!(check(&folder.0, &pages), Err(Error::NotCurrent { differences: expected }));
@@ -149,7 +149,7 @@ fn detects_drift_and_removes_only_generated_pages() {
 
 #[test]
 fn ignores_windows_line_endings() {
-    let folder = Folder::new("line-ends");
+    let folder = TempDir::new("line-ends");
     let pages = generate(&[]).pages;
     for page in &pages {
         let path = folder.0.join(&page.path);

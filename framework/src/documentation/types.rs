@@ -3,29 +3,29 @@
 use denobridge_core::cty::{ObjectType, Type};
 
 /// A type in a list of attributes: `Map of String`. The attributes of an object are listed below it, not here.
-pub(super) fn in_words(ty: &Type) -> String {
+pub(super) fn attribute_type_name(ty: &Type) -> String {
     match ty {
         Type::String => "String".to_owned(),
         Type::Number => "Number".to_owned(),
         Type::Bool => "Boolean".to_owned(),
         Type::Dynamic => "Dynamic".to_owned(),
-        Type::List(element) => format!("List of {}", in_words(element)),
-        Type::Set(element) => format!("Set of {}", in_words(element)),
-        Type::Map(element) => format!("Map of {}", in_words(element)),
+        Type::List(element) => format!("List of {}", attribute_type_name(element)),
+        Type::Set(element) => format!("Set of {}", attribute_type_name(element)),
+        Type::Map(element) => format!("Map of {}", attribute_type_name(element)),
         Type::Object(_) => "Object".to_owned(),
         Type::Tuple(elements) => {
-            let elements: Vec<String> = elements.iter().map(in_words).collect();
+            let elements: Vec<String> = elements.iter().map(attribute_type_name).collect();
             format!("Tuple of {}", elements.join(", "))
         }
     }
 }
 
 /// A type in a function's signature: `map of string`.
-pub(super) fn in_signature(ty: &Type) -> String {
+pub(super) fn signature_type_name(ty: &Type) -> String {
     match ty {
-        Type::List(element) => format!("list of {}", in_signature(element)),
-        Type::Set(element) => format!("set of {}", in_signature(element)),
-        Type::Map(element) => format!("map of {}", in_signature(element)),
+        Type::List(element) => format!("list of {}", signature_type_name(element)),
+        Type::Set(element) => format!("set of {}", signature_type_name(element)),
+        Type::Map(element) => format!("map of {}", signature_type_name(element)),
         Type::Object(_) => "object".to_owned(),
         Type::Tuple(_) => "tuple".to_owned(),
         Type::String | Type::Number | Type::Bool | Type::Dynamic => ty.to_string(),
@@ -33,10 +33,10 @@ pub(super) fn in_signature(ty: &Type) -> String {
 }
 
 /// Returns the object type inside `ty`, looking through collections.
-pub(super) fn object_inside(ty: &Type) -> Option<&ObjectType> {
+pub(super) fn nested_object_type(ty: &Type) -> Option<&ObjectType> {
     match ty {
         Type::Object(object) => Some(object),
-        Type::List(element) | Type::Set(element) | Type::Map(element) => object_inside(element),
+        Type::List(element) | Type::Set(element) | Type::Map(element) => nested_object_type(element),
         _ => None,
     }
 }

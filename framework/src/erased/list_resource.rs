@@ -35,7 +35,7 @@ pub trait ErasedListResource: Send + Sync {
     }
 
     /// Streams matching objects to `found` during `terraform query`. Returns diagnostics for the query as a whole.
-    async fn list(&self, context: &Context, query: ListQuery, found: &Found) -> Diagnostics;
+    async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics;
 }
 
 /// The request for [`ErasedListResource::list`].
@@ -64,9 +64,9 @@ pub struct Listed {
 
 /// A sink for list results.
 #[derive(Clone, Debug)]
-pub struct Found(pub(crate) mpsc::Sender<Listed>);
+pub struct ListSink(pub(crate) mpsc::Sender<Listed>);
 
-impl Found {
+impl ListSink {
     /// Creates a sink and its receiver, for a component that delegates. Drop the receiver to stop the listing.
     #[must_use]
     pub fn channel() -> (Self, mpsc::Receiver<Listed>) {

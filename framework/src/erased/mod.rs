@@ -19,10 +19,14 @@ pub(crate) use capability::unset_settings;
 pub use data_source::{DataRead, ErasedDataSource};
 pub use ephemeral_resource::{ErasedEphemeralResource, Opened, Renewed};
 pub use function::{ErasedFunction, argument_error, async_function, function};
-pub use list_resource::{ErasedListResource, Found, ListQuery, Listed};
+pub use list_resource::{ErasedListResource, ListQuery, ListSink, Listed};
 pub use resource::{
     Create, Delete, ErasedResource, Import, ImportIdentity, ImportTarget, Move, MoveSource, Outcome, Read, Update,
     Upgrade, UpgradeIdentity,
 };
 pub use state_store::ErasedStateStore;
 pub use upgrades::{StateUpgrades, UpgradeStep};
+
+// Released names.
+#[doc(hidden)]
+pub use self::ListSink as Found;

@@ -285,7 +285,7 @@ impl MoveSource {
         Self { type_name: type_name.into(), provider_address: None, schema_version: None }
     }
 
-    pub(crate) fn fits(&self, type_name: &str, provider_address: &str, schema_version: i64) -> bool {
+    pub(crate) fn matches(&self, type_name: &str, provider_address: &str, schema_version: i64) -> bool {
         let address_fits = |wanted: &String| {
             provider_address.strip_suffix(wanted.as_str()).is_some_and(|rest| rest.is_empty() || rest.ends_with('/'))
         };

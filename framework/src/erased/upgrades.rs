@@ -28,12 +28,12 @@ impl StateUpgrades {
     }
 
     /// Returns the steps from `version` to `current`, or `None` if one is missing.
-    pub(crate) fn path(&self, version: i64, current: i64) -> Option<Vec<UpgradeStep>> {
+    pub(crate) fn steps_between(&self, version: i64, current: i64) -> Option<Vec<UpgradeStep>> {
         (version..current).map(|from| self.steps.get(&from).cloned()).collect()
     }
 
     /// The version between the oldest known one and `current` that has no step, if there is one.
-    pub(crate) fn gap(&self, current: i64) -> Option<i64> {
+    pub(crate) fn missing_version(&self, current: i64) -> Option<i64> {
         let first = *self.steps.keys().next()?;
         (first..current).find(|from| !self.steps.contains_key(from))
     }

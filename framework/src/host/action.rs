@@ -20,7 +20,7 @@ pub struct ActionHost<'h> {
 }
 
 /// The collected events of an action.
-struct Told {
+struct ActionEvents {
     progress: Vec<String>,
     diagnostics: Diagnostics,
     violations: Vec<Violation>,
@@ -35,7 +35,7 @@ impl ActionHost<'_> {
         let request =
             ValidateActionConfigRequest { type_name: Arc::clone(&component.type_name), config: config.clone().into() };
         let answer = component.host.provider.validate_action_config(&component.call, request);
-        component.validated("ValidateActionConfig", config, answer.map_ok(|response| response.diagnostics)).await
+        component.validate("ValidateActionConfig", config, answer.map_ok(|response| response.diagnostics)).await
     }
 
     /// Validates the configuration and plans the action.
@@ -45,19 +45,19 @@ impl ActionHost<'_> {
         if report.failed() {
             return Step { value: (), report };
         }
-        let exchange = component.exchange("PlanAction").sent("config", component.marked(config));
+        let exchange = component.start_exchange("PlanAction").with_request_value("config", component.marked(config));
         let request = PlanActionRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
             client_capabilities: CAPABILITIES,
         };
         let answer = component.host.provider.plan_action(&component.call, request);
-        if let Some((exchange, response)) = component.ask(exchange, answer, &mut report).await {
+        if let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await {
             let violations = match response.diagnostics.has_errors() {
                 true => Vec::new(),
                 false => rules::deferral(CAPABILITIES.deferral_allowed, response.deferred),
             };
-            component.answered(exchange, response.diagnostics, violations, &mut report);
+            component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         }
         Step { value: (), report }
     }
@@ -67,32 +67,34 @@ impl ActionHost<'_> {
     pub async fn invoke(&self, config: &Value) -> Step<Vec<String>> {
         let component = &self.component;
         let mut report = self.plan(config).await.report;
-        report.diagnostics.extend(component.not_known_yet(config));
+        report.diagnostics.extend(component.unknown_config_error(config));
         if report.failed() {
             return Step { value: Vec::new(), report };
         }
-        let exchange = component.exchange("InvokeAction").sent("config", component.marked(config));
+        let exchange = component.start_exchange("InvokeAction").with_request_value("config", component.marked(config));
         let request = InvokeActionRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
             client_capabilities: CAPABILITIES,
         };
-        let Some((exchange, told)) = component.ask(exchange, self.told(request), &mut report).await else {
+        let Some((exchange, told)) =
+            component.await_response(exchange, self.collect_events(request), &mut report).await
+        else {
             return Step { value: Vec::new(), report };
         };
         let exchange = told
             .progress
             .iter()
-            .fold(exchange, |exchange, message| exchange.received("progress", Value::string(message)));
-        component.answered(exchange, told.diagnostics, told.violations, &mut report);
+            .fold(exchange, |exchange, message| exchange.with_response_value("progress", Value::string(message)));
+        component.finish_exchange(exchange, told.diagnostics, told.violations, &mut report);
         Step { value: told.progress, report }
     }
 
-    async fn told(&self, request: InvokeActionRequest) -> Result<Told, CallError> {
+    async fn collect_events(&self, request: InvokeActionRequest) -> Result<ActionEvents, CallError> {
         let component = &self.component;
         let response = component.host.provider.invoke_action(&component.call, request).await?;
         let mut events = response.events;
-        let mut told = Told { progress: Vec::new(), diagnostics: Diagnostics::new(), violations: Vec::new() };
+        let mut told = ActionEvents { progress: Vec::new(), diagnostics: Diagnostics::new(), violations: Vec::new() };
         let mut ended = false;
         let broken = |message: &str| Violation::new(Rule::Protocol, Path::root(), message);
         while let Some(event) = events.next().await {

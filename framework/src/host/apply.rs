@@ -28,7 +28,7 @@ impl ResourceHost<'_> {
             Action::NoOp => Step { value: plan.before.clone(), report: Report::default() },
             Action::Delete => self.delete(plan).await,
             Action::Create | Action::Update | Action::Replace => {
-                if let Some(diagnostic) = self.component.not_known_yet(config) {
+                if let Some(diagnostic) = self.component.unknown_config_error(config) {
                     let report = Report { diagnostics: diagnostic.into(), ..Report::default() };
                     return Step { value: plan.before.clone(), report };
                 }
@@ -73,7 +73,7 @@ impl ResourceHost<'_> {
                 return Step { value: left, report };
             }
         }
-        let step = self.plan_again(config, left.as_ref(), plan.private.clone()).await;
+        let step = self.replan(config, left.as_ref(), plan.private.clone()).await;
         let planned = !step.report.failed();
         report.extend(step.report);
         let Some(last) = step.value.filter(|_| planned) else { return Step { value: left, report } };
@@ -82,7 +82,7 @@ impl ResourceHost<'_> {
             if plan.action == Action::Replace && last.action == Action::Create { Action::Replace } else { last.action };
         let violations =
             rules::final_plan(self.component.block(), (plan.action, &plan.after), (last_action, &last.after));
-        report.broken(&self.component.subject, violations);
+        report.add_violations(&self.component.subject, violations);
         if report.failed() || last.action == Action::NoOp {
             return Step { value: left, report };
         }
@@ -106,10 +106,10 @@ impl ResourceHost<'_> {
         let prior = change.before.map_or(&null, |before| &before.value);
         let exchange = self
             .component
-            .exchange("ApplyResourceChange")
-            .sent("prior state", self.component.marked(prior))
-            .sent("planned state", self.component.marked(change.planned))
-            .sent("config", self.component.marked(change.config));
+            .start_exchange("ApplyResourceChange")
+            .with_request_value("prior state", self.component.marked(prior))
+            .with_request_value("planned state", self.component.marked(change.planned))
+            .with_request_value("config", self.component.marked(change.config));
         let request = ApplyResourceChangeRequest {
             type_name: Arc::clone(&self.component.type_name),
             prior_state: prior.clone().into(),
@@ -120,12 +120,12 @@ impl ResourceHost<'_> {
             provider_meta: self.component.host.meta(),
         };
         let answer = self.component.host.provider.apply_resource_change(&self.component.call, request);
-        let Some((exchange, response)) = self.component.ask(exchange, answer, report).await else {
+        let Some((exchange, response)) = self.component.await_response(exchange, answer, report).await else {
             return change.before.cloned();
         };
         let mut violations = Vec::new();
-        let actual = self.component.object(&response.new_state, &mut violations);
-        let identity = self.identity_of(response.new_identity.as_ref(), false, &mut violations);
+        let actual = self.component.decode_object(&response.new_state, &mut violations);
+        let identity = self.decode_identity(response.new_identity.as_ref(), false, &mut violations);
         let known = change.before.filter(|_| change.action == Action::Update);
         let known = known.and_then(|before| before.identity.as_ref());
         violations.extend(rules::identity_kept(known, identity.as_ref()));
@@ -151,8 +151,8 @@ impl ResourceHost<'_> {
         let secret_kept = violations.iter().any(|violation| violation.rule == Rule::WriteOnly);
         let actual = unknowns_as_null(&actual);
         let actual = if secret_kept { denobridge_core::planning::write_only_nulled(block, &actual) } else { actual };
-        let exchange = exchange.received("new state", self.component.marked(&actual));
-        self.component.answered(exchange, response.diagnostics, violations, report);
+        let exchange = exchange.with_response_value("new state", self.component.marked(&actual));
+        self.component.finish_exchange(exchange, response.diagnostics, violations, report);
         match (failed, actual.is_null()) {
             (true, true) => change.before.cloned(),
             (false, true) => None,

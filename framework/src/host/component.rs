@@ -90,61 +90,61 @@ impl<'h> Component<'h> {
         mark_sensitive(self.block(), value)
     }
 
-    pub(super) fn exchange(&self, procedure: &'static str) -> Exchange {
+    pub(super) fn start_exchange(&self, procedure: &'static str) -> Exchange {
         Exchange::new(procedure, Arc::clone(&self.type_name))
     }
 
-    /// Awaits a response. See [`Host::ask`].
-    pub(super) async fn ask<T>(
+    /// Awaits a response. See [`Host::await_response`].
+    pub(super) async fn await_response<T>(
         &self,
         exchange: Exchange,
         answer: impl Future<Output = Result<T, CallError>>,
         report: &mut Report,
     ) -> Option<(Exchange, T)> {
-        self.host.ask(exchange, answer, report).await
+        self.host.await_response(exchange, answer, report).await
     }
 
     /// Completes an exchange for this component.
-    pub(super) fn answered(
+    pub(super) fn finish_exchange(
         &self,
         exchange: Exchange,
         diagnostics: Diagnostics,
         violations: Vec<Violation>,
         report: &mut Report,
     ) {
-        self.host.heard(&self.subject, exchange, diagnostics, violations, report);
+        self.host.finish_exchange(&self.subject, exchange, diagnostics, violations, report);
     }
 
     /// Awaits a response that contains only diagnostics.
-    pub(super) async fn told(
+    pub(super) async fn await_diagnostics(
         &self,
         exchange: Exchange,
         answer: impl Future<Output = Result<Diagnostics, CallError>>,
         report: &mut Report,
     ) {
-        if let Some((exchange, diagnostics)) = self.ask(exchange, answer, report).await {
-            self.answered(exchange, diagnostics, Vec::new(), report);
+        if let Some((exchange, diagnostics)) = self.await_response(exchange, answer, report).await {
+            self.finish_exchange(exchange, diagnostics, Vec::new(), report);
         }
     }
 
     /// Validates `config` and checks that the result matches earlier validations.
-    pub(super) async fn validated(
+    pub(super) async fn validate(
         &self,
         procedure: &'static str,
         config: &Value,
         answer: impl Future<Output = Result<Diagnostics, CallError>>,
     ) -> Step<()> {
         let mut report = Report::default();
-        let exchange = self.exchange(procedure).sent("config", self.marked(config));
-        if let Some((exchange, diagnostics)) = self.ask(exchange, answer, &mut report).await {
-            let violations = self.host.memory.validated(procedure, &self.type_name, config, &diagnostics);
-            self.answered(exchange, diagnostics, violations, &mut report);
+        let exchange = self.start_exchange(procedure).with_request_value("config", self.marked(config));
+        if let Some((exchange, diagnostics)) = self.await_response(exchange, answer, &mut report).await {
+            let violations = self.host.memory.check_validation(procedure, &self.type_name, config, &diagnostics);
+            self.finish_exchange(exchange, diagnostics, violations, &mut report);
         }
         Step { value: (), report }
     }
 
     /// Returns an error if the configuration contains unknown values.
-    pub(super) fn not_known_yet(&self, config: &Value) -> Option<Diagnostic> {
+    pub(super) fn unknown_config_error(&self, config: &Value) -> Option<Diagnostic> {
         let paths = unknown_paths(config);
         let first = paths.first()?;
         Some(Diagnostic::error(
@@ -154,9 +154,9 @@ impl<'h> Component<'h> {
     }
 
     /// Decodes an object from a response. On a type mismatch, records a violation and returns null.
-    pub(super) fn object(&self, encoded: &DynamicValue, violations: &mut Vec<Violation>) -> Value {
+    pub(super) fn decode_object(&self, encoded: &DynamicValue, violations: &mut Vec<Violation>) -> Value {
         let ty = self.ty();
-        match decoded(encoded, &ty, Rule::Conformance, violations) {
+        match decode_value(encoded, &ty, Rule::Conformance, violations) {
             Some(value) if value.is_null() => Value::null(ty),
             Some(value) => {
                 let mismatches = rules::object_conforms(self.block(), &value);
@@ -175,7 +175,12 @@ pub(super) fn unknown_component(kind: &str, name: &str) -> Diagnostic {
 
 /// Decodes a value from a response, or records a violation. Drops marks, as the wire encoding does. The schema
 /// determines sensitivity.
-pub(super) fn decoded(encoded: &DynamicValue, ty: &Type, rule: Rule, violations: &mut Vec<Violation>) -> Option<Value> {
+pub(super) fn decode_value(
+    encoded: &DynamicValue,
+    ty: &Type,
+    rule: Rule,
+    violations: &mut Vec<Violation>,
+) -> Option<Value> {
     match encoded.decode(ty) {
         Ok(value) => Some(value.without_marks_deep()),
         Err(error) => {

@@ -27,7 +27,7 @@ impl DataSourceHost<'_> {
         };
         let answer = component.host.provider.validate_data_resource_config(&component.call, request);
         let answer = answer.map_ok(|response| response.diagnostics);
-        component.validated("ValidateDataResourceConfig", config, answer).await
+        component.validate("ValidateDataResourceConfig", config, answer).await
     }
 
     /// Validates a fully known configuration and reads the data source. The result must be non-null and fully known.
@@ -35,11 +35,12 @@ impl DataSourceHost<'_> {
     pub async fn read(&self, config: &Value) -> Step<Option<Value>> {
         let component = &self.component;
         let mut report = self.validate(config).await.report;
-        report.diagnostics.extend(component.not_known_yet(config));
+        report.diagnostics.extend(component.unknown_config_error(config));
         if report.failed() {
             return Step { value: None, report };
         }
-        let exchange = component.exchange("ReadDataSource").sent("config", component.marked(config));
+        let exchange =
+            component.start_exchange("ReadDataSource").with_request_value("config", component.marked(config));
         let request = ReadDataSourceRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
@@ -47,19 +48,19 @@ impl DataSourceHost<'_> {
             client_capabilities: CAPABILITIES,
         };
         let answer = component.host.provider.read_data_source(&component.call, request);
-        let Some((exchange, response)) = component.ask(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
-        let state = component.object(&response.state, &mut violations);
+        let state = component.decode_object(&response.state, &mut violations);
         if !response.diagnostics.has_errors() {
             violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
             if violations.is_empty() {
                 violations.extend(rules::data_result(component.block(), &state));
             }
         }
-        let exchange = exchange.received("state", component.marked(&state));
-        component.answered(exchange, response.diagnostics, violations, &mut report);
+        let exchange = exchange.with_response_value("state", component.marked(&state));
+        component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         Step { value: Some(state).filter(|_| !report.failed()), report }
     }
 }

@@ -44,7 +44,7 @@ impl EphemeralResourceHost<'_> {
         };
         let answer = component.host.provider.validate_ephemeral_resource_config(&component.call, request);
         let answer = answer.map_ok(|response| response.diagnostics);
-        component.validated("ValidateEphemeralResourceConfig", config, answer).await
+        component.validate("ValidateEphemeralResourceConfig", config, answer).await
     }
 
     /// Validates a fully known configuration and opens the resource. The result must preserve the configured values.
@@ -52,30 +52,31 @@ impl EphemeralResourceHost<'_> {
     pub async fn open(&self, config: &Value) -> Step<Option<OpenResource>> {
         let component = &self.component;
         let mut report = self.validate(config).await.report;
-        report.diagnostics.extend(component.not_known_yet(config));
+        report.diagnostics.extend(component.unknown_config_error(config));
         if report.failed() {
             return Step { value: None, report };
         }
-        let exchange = component.exchange("OpenEphemeralResource").sent("config", component.marked(config));
+        let exchange =
+            component.start_exchange("OpenEphemeralResource").with_request_value("config", component.marked(config));
         let request = OpenEphemeralResourceRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
             client_capabilities: CAPABILITIES,
         };
         let answer = component.host.provider.open_ephemeral_resource(&component.call, request);
-        let Some((exchange, response)) = component.ask(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
-        let value = component.object(&response.result, &mut violations);
+        let value = component.decode_object(&response.result, &mut violations);
         if !response.diagnostics.has_errors() {
             violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
             if violations.is_empty() {
                 violations.extend(rules::ephemeral_result(component.block(), config, &value));
             }
         }
-        let exchange = exchange.received("result", component.marked(&value));
-        component.answered(exchange, response.diagnostics, violations, &mut report);
+        let exchange = exchange.with_response_value("result", component.marked(&value));
+        component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         let open = OpenResource { value, private: response.private, renew_at: response.renew_at };
         Step { value: Some(open).filter(|_| !report.failed()), report }
     }
@@ -96,11 +97,11 @@ impl EphemeralResourceHost<'_> {
             private: open.private.clone(),
         };
         let answer = component.host.provider.renew_ephemeral_resource(&component.call, request);
-        let exchange = component.exchange("RenewEphemeralResource");
-        let Some((exchange, response)) = component.ask(exchange, answer, &mut report).await else {
+        let exchange = component.start_exchange("RenewEphemeralResource");
+        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
             return Step { value: open, report };
         };
-        component.answered(exchange, response.diagnostics, Vec::new(), &mut report);
+        component.finish_exchange(exchange, response.diagnostics, Vec::new(), &mut report);
         let renewed = OpenResource { value: open.value, private: response.private, renew_at: response.renew_at };
         Step { value: renewed, report }
     }
@@ -112,8 +113,8 @@ impl EphemeralResourceHost<'_> {
         let request =
             CloseEphemeralResourceRequest { type_name: Arc::clone(&component.type_name), private: open.private };
         let answer = component.host.provider.close_ephemeral_resource(&component.call, request);
-        let exchange = component.exchange("CloseEphemeralResource");
-        component.told(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
+        let exchange = component.start_exchange("CloseEphemeralResource");
+        component.await_diagnostics(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
         Step { value: (), report }
     }
 }

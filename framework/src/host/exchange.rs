@@ -9,17 +9,17 @@ use denobridge_core::diagnostics::{Diagnostic, Diagnostics};
 use denobridge_core::dynamic_value::DynamicValue;
 use denobridge_core::planning::rules::{self, Rule, Violation};
 
-use super::component::decoded;
+use super::component::decode_value;
 use super::{Exchange, Host, Report, ResourceHost};
 
 /// The diagnostic for a request that returned no response.
-pub(super) fn no_answer(procedure: &str, error: &CallError) -> Diagnostic {
+pub(super) fn no_response_error(procedure: &str, error: &CallError) -> Diagnostic {
     Diagnostic::error("Provider request failed", format!("The {procedure} request failed: {error}."))
 }
 
 impl Host {
     /// Awaits a response. If the call fails, completes the exchange and adds the error to the report.
-    pub(super) async fn ask<T>(
+    pub(super) async fn await_response<T>(
         &self,
         mut exchange: Exchange,
         answer: impl Future<Output = Result<T, CallError>>,
@@ -32,7 +32,7 @@ impl Host {
         match answer {
             Ok(response) => Some((exchange, response)),
             Err(error) => {
-                report.diagnostics.push(no_answer(exchange.procedure, &error));
+                report.diagnostics.push(no_response_error(exchange.procedure, &error));
                 exchange.failure = Some(error);
                 self.options.observer.answered(&exchange);
                 report.exchanges.push(exchange);
@@ -42,18 +42,18 @@ impl Host {
     }
 
     /// Completes a provider-level exchange.
-    pub(super) fn answered(
+    pub(super) fn finish_provider_exchange(
         &self,
         exchange: Exchange,
         diagnostics: Diagnostics,
         violations: Vec<Violation>,
         report: &mut Report,
     ) {
-        self.heard("provider", exchange, diagnostics, violations, report);
+        self.finish_exchange("provider", exchange, diagnostics, violations, report);
     }
 
     /// Completes an exchange: notifies the observer and adds the diagnostics for `subject` to the report.
-    pub(super) fn heard(
+    pub(super) fn finish_exchange(
         &self,
         subject: &str,
         exchange: Exchange,
@@ -62,7 +62,7 @@ impl Host {
         report: &mut Report,
     ) {
         report.diagnostics.extend(diagnostics.iter().cloned());
-        report.broken(subject, violations.clone());
+        report.add_violations(subject, violations.clone());
         let exchange = Exchange { diagnostics, violations, ..exchange };
         self.options.observer.answered(&exchange);
         report.exchanges.push(exchange);
@@ -71,14 +71,14 @@ impl Host {
 
 impl ResourceHost<'_> {
     /// Decodes and validates an identity from a response.
-    pub(super) fn identity_of(
+    pub(super) fn decode_identity(
         &self,
         encoded: Option<&DynamicValue>,
         may_be_unknown: bool,
         violations: &mut Vec<Violation>,
     ) -> Option<Value> {
         let (schema, encoded) = (self.identity?, encoded?);
-        let identity = decoded(encoded, &schema.implied_type(), Rule::Identity, violations)?;
+        let identity = decode_value(encoded, &schema.implied_type(), Rule::Identity, violations)?;
         violations.extend(rules::identity_result(schema, &identity, may_be_unknown));
         (!identity.is_null()).then_some(identity)
     }

@@ -9,7 +9,7 @@ use denobridge_core::planning::rules::{self, Rule, Violation};
 use denobridge_core::provider::{CallFunctionRequest, CallFunctionResponse, FunctionError};
 use denobridge_core::schema::{FunctionParameter, FunctionSignature};
 
-use super::component::decoded;
+use super::component::decode_value;
 use super::{Exchange, Host, Report, Step};
 
 /// Drives a function. Created by [`Host::function`].
@@ -31,7 +31,7 @@ impl FunctionHost<'_> {
     /// same result. Returns `None` on failure.
     pub async fn call(&self, arguments: &[Value]) -> Step<Option<Value>> {
         let mut report = Report::default();
-        let arguments = match self.conformed(arguments) {
+        let arguments = match self.convert_arguments(arguments) {
             Ok(arguments) => arguments,
             Err(diagnostic) => {
                 report.diagnostics.push(diagnostic);
@@ -47,24 +47,24 @@ impl FunctionHost<'_> {
         }
         let exchange =
             arguments.iter().fold(Exchange::new("CallFunction", Arc::clone(&self.name)), |exchange, argument| {
-                exchange.sent("argument", argument.clone())
+                exchange.with_request_value("argument", argument.clone())
             });
         let request = CallFunctionRequest {
             name: Arc::clone(&self.name),
             arguments: arguments.iter().cloned().map(DynamicValue::from).collect(),
         };
         let answer = self.host.provider.call_function(&self.host.options.call, request);
-        let Some((exchange, response)) = self.host.ask(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = self.host.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
-        let result = self.result(&response, &arguments, &mut violations);
+        let result = self.decode_result(&response, &arguments, &mut violations);
         let exchange = match &result {
-            Some(result) => exchange.received("result", result.clone()),
+            Some(result) => exchange.with_response_value("result", result.clone()),
             None => exchange,
         };
-        let failure = response.error.map(|error| self.failure(&error));
-        self.host.heard(&self.subject(), exchange, failure.into_iter().collect(), violations, &mut report);
+        let failure = response.error.map(|error| self.error_diagnostic(&error));
+        self.host.finish_exchange(&self.subject(), exchange, failure.into_iter().collect(), violations, &mut report);
         Step { value: result.filter(|_| !report.failed()), report }
     }
 
@@ -78,7 +78,7 @@ impl FunctionHost<'_> {
         self.signature.parameters.iter().chain(rest)
     }
 
-    fn conformed(&self, arguments: &[Value]) -> Result<Vec<Value>, Diagnostic> {
+    fn convert_arguments(&self, arguments: &[Value]) -> Result<Vec<Value>, Diagnostic> {
         let (given, fixed) = (arguments.len(), self.signature.parameters.len());
         let too_many = given > fixed && self.signature.variadic.is_none();
         if given < fixed || too_many {
@@ -88,10 +88,10 @@ impl FunctionHost<'_> {
             return Err(Diagnostic::error(summary, detail));
         }
         let each = arguments.iter().zip(self.parameters()).enumerate();
-        each.map(|(index, (argument, parameter))| self.conformed_argument(index, argument, parameter)).collect()
+        each.map(|(index, (argument, parameter))| self.convert_argument(index, argument, parameter)).collect()
     }
 
-    fn conformed_argument(
+    fn convert_argument(
         &self,
         index: usize,
         argument: &Value,
@@ -108,7 +108,7 @@ impl FunctionHost<'_> {
         Ok(value)
     }
 
-    fn result(
+    fn decode_result(
         &self,
         response: &CallFunctionResponse,
         arguments: &[Value],
@@ -121,9 +121,9 @@ impl FunctionHost<'_> {
                 None
             }
             (None, result) => {
-                let result = decoded(result, &self.signature.returns, Rule::Conformance, violations)?;
+                let result = decode_value(result, &self.signature.returns, Rule::Conformance, violations)?;
                 violations.extend(rules::value_conforms(&self.signature.returns, &result));
-                violations.extend(self.host.memory.called(&self.name, arguments, &result));
+                violations.extend(self.host.memory.check_call(&self.name, arguments, &result));
                 Some(result)
             }
             (Some(error), _) => {
@@ -136,7 +136,7 @@ impl FunctionHost<'_> {
         }
     }
 
-    fn failure(&self, error: &FunctionError) -> Diagnostic {
+    fn error_diagnostic(&self, error: &FunctionError) -> Diagnostic {
         let place = match error.argument {
             Some(index) => format!("{}: argument {index}", self.subject()),
             None => self.subject(),

@@ -20,22 +20,25 @@ impl ResourceHost<'_> {
             report.diagnostics.push(Diagnostic::error("Configuration generation not supported", detail));
             return Step { value: None, report };
         }
-        let exchange = self.component.exchange("GenerateResourceConfig").sent("state", self.marked(&state.value));
+        let exchange = self
+            .component
+            .start_exchange("GenerateResourceConfig")
+            .with_request_value("state", self.marked(&state.value));
         let request = GenerateResourceConfigRequest {
             type_name: Arc::clone(&self.component.type_name),
             state: state.value.clone().into(),
         };
         let answer = host.provider.generate_resource_config(&self.component.call, request);
-        let Some((exchange, response)) = self.component.ask(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
-        let config = self.component.object(&response.config, &mut violations);
+        let config = self.component.decode_object(&response.config, &mut violations);
         if !response.diagnostics.has_errors() && violations.is_empty() {
-            violations.extend(self.not_writable(&config));
+            violations.extend(self.unconfigurable_values(&config));
         }
-        let exchange = exchange.received("config", self.marked(&config));
-        self.component.answered(exchange, response.diagnostics, violations, &mut report);
+        let exchange = exchange.with_response_value("config", self.marked(&config));
+        self.component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         if !report.failed() {
             report.extend(self.validate(&config).await.report);
         }
@@ -43,7 +46,7 @@ impl ResourceHost<'_> {
     }
 
     /// Finds values that a user could not write in a configuration.
-    fn not_writable(&self, config: &Value) -> Vec<Violation> {
+    fn unconfigurable_values(&self, config: &Value) -> Vec<Violation> {
         if config.is_null() || !config.is_wholly_known() {
             let message = "the generated configuration is null or contains unknown values";
             return vec![Violation::new(Rule::Protocol, Path::root(), message)];

@@ -12,34 +12,35 @@ use super::{CAPABILITIES, Exchange, Report, ResourceHost, ResourceState, Step};
 impl ResourceHost<'_> {
     /// Imports an object by ID and reads it. Returns `None` on failure.
     pub async fn import(&self, id: &str) -> Step<Option<ResourceState>> {
-        let exchange = self.component.exchange("ImportResourceState").sent("id", Value::string(id));
-        self.imported(exchange, self.request(id.to_owned(), None), &format!("ID {id:?}")).await
+        let exchange = self.component.start_exchange("ImportResourceState").with_request_value("id", Value::string(id));
+        self.import_and_read(exchange, self.import_request(id.to_owned(), None), &format!("ID {id:?}")).await
     }
 
     /// Imports an object by a loosely typed identity and reads it. Attributes that are optional for import may be
     /// omitted. The imported object must have the requested identity. Returns `None` on failure.
     pub async fn import_by_identity(&self, identity: &Value) -> Step<Option<ResourceState>> {
-        let identity = match self.conformed_identity(identity) {
+        let identity = match self.convert_identity(identity) {
             Ok(identity) => identity,
             Err(diagnostic) => {
                 let report = Report { diagnostics: diagnostic.into(), ..Report::default() };
                 return Step { value: None, report };
             }
         };
-        let exchange = self.component.exchange("ImportResourceState").sent("identity", identity.clone());
-        let request = self.request(String::new(), Some(identity.clone()));
-        let mut step = self.imported(exchange, request, &format!("identity {identity:?}")).await;
+        let exchange =
+            self.component.start_exchange("ImportResourceState").with_request_value("identity", identity.clone());
+        let request = self.import_request(String::new(), Some(identity.clone()));
+        let mut step = self.import_and_read(exchange, request, &format!("identity {identity:?}")).await;
         if let Some(found) = step.value.as_ref().and_then(|state| state.identity.as_ref()) {
             let same = |(name, given): (&Arc<str>, &Value)| given.is_null() || found.attribute(name) == Some(given);
             if !identity.as_entries().into_iter().flatten().all(same) {
-                step.report.broken(self.subject(), rules::identity_kept(Some(&identity), Some(found)));
+                step.report.add_violations(self.subject(), rules::identity_kept(Some(&identity), Some(found)));
                 step.value = None;
             }
         }
         step
     }
 
-    fn request(&self, id: String, identity: Option<Value>) -> ImportResourceStateRequest {
+    fn import_request(&self, id: String, identity: Option<Value>) -> ImportResourceStateRequest {
         ImportResourceStateRequest {
             type_name: Arc::clone(&self.component.type_name),
             id,
@@ -49,7 +50,7 @@ impl ResourceHost<'_> {
     }
 
     /// Converts an identity to its schema's type.
-    fn conformed_identity(&self, written: &Value) -> Result<Value, Diagnostic> {
+    fn convert_identity(&self, written: &Value) -> Result<Value, Diagnostic> {
         let invalid = |reason: String| {
             Diagnostic::error("Invalid identity", format!("The identity for {} is invalid: {reason}.", self.subject()))
         };
@@ -75,7 +76,7 @@ impl ResourceHost<'_> {
     }
 
     /// Imports and reads an object. `called` identifies it in messages.
-    async fn imported(
+    async fn import_and_read(
         &self,
         exchange: Exchange,
         request: ImportResourceStateRequest,
@@ -84,10 +85,10 @@ impl ResourceHost<'_> {
         let mut report = Report::default();
         let by_identity = request.identity.is_some();
         let answer = self.component.host.provider.import_resource_state(&self.component.call, request);
-        let Some((exchange, response)) = self.component.ask(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
-        let imported = self.first_of(exchange, response, by_identity, &mut report);
+        let imported = self.single_imported_object(exchange, response, by_identity, &mut report);
         let Some(imported) = imported.filter(|_| !report.failed()) else { return Step { value: None, report } };
         let read = self.refresh(&imported).await;
         report.extend(read.report);
@@ -102,7 +103,7 @@ impl ResourceHost<'_> {
     }
 
     /// Extracts the single imported object.
-    fn first_of(
+    fn single_imported_object(
         &self,
         exchange: Exchange,
         response: ImportResourceStateResponse,
@@ -115,8 +116,9 @@ impl ResourceHost<'_> {
             violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
             let first = response.imported_resources.first();
             let state = first.map(|first| first.state.clone()).unwrap_or_default();
-            let value = self.component.object(&state, &mut violations);
-            let identity = first.and_then(|first| self.identity_of(first.identity.as_ref(), false, &mut violations));
+            let value = self.component.decode_object(&state, &mut violations);
+            let identity =
+                first.and_then(|first| self.decode_identity(first.identity.as_ref(), false, &mut violations));
             if violations.is_empty() {
                 let (block, found) = (self.component.block(), &response.imported_resources);
                 violations = rules::imported(block, found, &value, true, by_identity);
@@ -125,10 +127,10 @@ impl ResourceHost<'_> {
                 first.map(|first| ResourceState { value, private: first.private.clone(), identity, tainted: false });
         }
         let exchange = match &imported {
-            Some(state) => exchange.received("imported state", self.marked(&state.value)),
+            Some(state) => exchange.with_response_value("imported state", self.marked(&state.value)),
             None => exchange,
         };
-        self.component.answered(exchange, response.diagnostics, violations, report);
+        self.component.finish_exchange(exchange, response.diagnostics, violations, report);
         imported
     }
 }

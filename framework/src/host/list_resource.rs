@@ -10,7 +10,7 @@ use denobridge_core::provider::{ListResourceEvent, ListResourceRequest, Validate
 use denobridge_core::schema::IdentitySchema;
 use futures::{StreamExt as _, TryFutureExt as _};
 
-use super::component::{Component, component_methods, decoded};
+use super::component::{Component, component_methods, decode_value};
 use super::{Exchange, Step};
 
 /// Drives a list resource. Created by [`super::Host::list_resource`].
@@ -34,7 +34,7 @@ pub struct ListedObject {
 
 /// The collected results.
 #[derive(Default)]
-struct Finds {
+struct CollectedResults {
     objects: Vec<ListedObject>,
     diagnostics: Diagnostics,
     violations: Vec<Violation>,
@@ -68,7 +68,7 @@ impl ListResourceHost<'_> {
             limit: Value::number(limit).into(),
         };
         let answer = component.host.provider.validate_list_resource_config(&component.call, request);
-        component.validated("ValidateListResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
+        component.validate("ValidateListResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
     }
 
     /// Validates the configuration and lists up to `limit` objects. Each result must have an identity. With
@@ -76,43 +76,45 @@ impl ListResourceHost<'_> {
     pub async fn list(&self, config: &Value, include_object: bool, limit: i64) -> Step<Vec<ListedObject>> {
         let component = &self.component;
         let mut report = self.validate(config, include_object, limit).await.report;
-        report.diagnostics.extend(component.not_known_yet(config));
+        report.diagnostics.extend(component.unknown_config_error(config));
         if report.failed() {
             return Step { value: Vec::new(), report };
         }
         let exchange = component
-            .exchange("ListResource")
-            .sent("config", component.marked(config))
-            .sent("include object", Value::bool(include_object))
-            .sent("limit", Value::number(limit));
+            .start_exchange("ListResource")
+            .with_request_value("config", component.marked(config))
+            .with_request_value("include object", Value::bool(include_object))
+            .with_request_value("limit", Value::number(limit));
         let request = ListResourceRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
             include_resource_object: include_object,
             limit,
         };
-        let Some((exchange, finds)) = component.ask(exchange, self.finds(request), &mut report).await else {
+        let Some((exchange, finds)) =
+            component.await_response(exchange, self.collect_results(request), &mut report).await
+        else {
             return Step { value: Vec::new(), report };
         };
-        let exchange = finds.objects.iter().fold(exchange, |exchange, found| self.shown(exchange, found));
-        component.answered(exchange, finds.diagnostics, finds.violations, &mut report);
+        let exchange = finds.objects.iter().fold(exchange, |exchange, found| self.record_result(exchange, found));
+        component.finish_exchange(exchange, finds.diagnostics, finds.violations, &mut report);
         Step { value: finds.objects, report }
     }
 
-    fn shown(&self, exchange: Exchange, found: &ListedObject) -> Exchange {
-        let exchange = exchange.received("identity", found.identity.clone());
+    fn record_result(&self, exchange: Exchange, found: &ListedObject) -> Exchange {
+        let exchange = exchange.with_response_value("identity", found.identity.clone());
         match &found.object {
-            Some(object) => exchange.received("object", self.resource.marked(object)),
+            Some(object) => exchange.with_response_value("object", self.resource.marked(object)),
             None => exchange,
         }
     }
 
     /// Consumes events until the limit or the first error, as Terraform does.
-    async fn finds(&self, request: ListResourceRequest) -> Result<Finds, CallError> {
+    async fn collect_results(&self, request: ListResourceRequest) -> Result<CollectedResults, CallError> {
         let (limit, include_object) = (usize::try_from(request.limit).unwrap_or(0), request.include_resource_object);
         let call = &self.component.call;
         let mut events = self.component.host.provider.list_resource(call, request).await?.events;
-        let mut finds = Finds::default();
+        let mut finds = CollectedResults::default();
         while let Some(event) = events.next().await {
             finds.diagnostics.extend(event.diagnostics.iter().cloned());
             if event.diagnostics.has_errors() {
@@ -127,7 +129,7 @@ impl ListResourceHost<'_> {
                 finds.violations.push(Violation::new(Rule::Protocol, Path::root(), message));
                 break;
             }
-            match self.find(event, include_object, &mut finds.violations) {
+            match self.decode_event(event, include_object, &mut finds.violations) {
                 Some(found) if finds.violations.is_empty() => finds.objects.push(found),
                 _ => break,
             }
@@ -135,7 +137,7 @@ impl ListResourceHost<'_> {
         Ok(finds)
     }
 
-    fn find(
+    fn decode_event(
         &self,
         event: ListResourceEvent,
         include_object: bool,
@@ -146,10 +148,10 @@ impl ListResourceHost<'_> {
             violations.push(Violation::new(Rule::Protocol, Path::root(), message));
             return None;
         }
-        let identity = decoded(&event.identity, &self.identity.implied_type(), Rule::Identity, violations)?;
+        let identity = decode_value(&event.identity, &self.identity.implied_type(), Rule::Identity, violations)?;
         violations.extend(rules::identity_result(self.identity, &identity, false));
         let object = event.resource_object.filter(|_| include_object).map(|object| {
-            let object = self.resource.object(&object, violations);
+            let object = self.resource.decode_object(&object, violations);
             violations.extend(rules::read_result(self.resource.block(), &object));
             object
         });

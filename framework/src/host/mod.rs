@@ -53,13 +53,13 @@ mod action;
 mod apply;
 mod component;
 mod data_source;
+mod determinism;
 mod ephemeral_resource;
 mod exchange;
 mod function;
 mod generate;
 mod import;
 mod list_resource;
-mod memory;
 mod move_state;
 mod observer;
 mod plan;
@@ -82,7 +82,7 @@ use denobridge_core::provider::{ClientCapabilities, GetProviderSchemaRequest, Pr
 use denobridge_core::schema::ProviderSchema;
 
 use component::Component;
-use memory::Memory;
+use determinism::ResultHistory;
 
 pub use action::ActionHost;
 pub use data_source::DataSourceHost;
@@ -123,7 +123,7 @@ pub struct Host {
     options: HostOptions,
     /// The calling module's `provider_meta` block, if any.
     meta: Option<Value>,
-    memory: Arc<Memory>,
+    memory: Arc<ResultHistory>,
 }
 
 impl Host {
@@ -134,7 +134,7 @@ impl Host {
     pub async fn start(provider: Arc<dyn Provider>, options: HostOptions) -> Result<Self, Diagnostics> {
         let response = match provider.get_provider_schema(&options.call, GetProviderSchemaRequest {}).await {
             Ok(response) => response,
-            Err(error) => return Err(exchange::no_answer("GetProviderSchema", &error).into()),
+            Err(error) => return Err(exchange::no_response_error("GetProviderSchema", &error).into()),
         };
         if response.diagnostics.has_errors() {
             return Err(response.diagnostics);
@@ -149,7 +149,7 @@ impl Host {
         })
     }
 
-    /// Returns a host that uses another [`Call`], for example after the previous one was cancelled.
+    /// Returns a host that uses another [`FunctionCall`], for example after the previous one was cancelled.
     #[must_use]
     pub fn with_call(&self, call: Call) -> Self {
         let mut host = self.clone();

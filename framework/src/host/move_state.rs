@@ -7,7 +7,7 @@ use denobridge_core::diagnostics::Diagnostic;
 use denobridge_core::planning::rules;
 use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 
-use super::state::raw;
+use super::state::raw_state;
 use super::{Report, ResourceHost, ResourceState, Step};
 
 /// The stored source object of a move.
@@ -45,25 +45,25 @@ impl ResourceHost<'_> {
             source_provider_address: source.provider_address.clone(),
             source_type_name: source.type_name.clone(),
             source_schema_version: source.schema_version,
-            source_state: raw(&source.attributes),
+            source_state: raw_state(&source.attributes),
             target_type_name: Arc::clone(&self.component.type_name),
             source_private: source.private.clone(),
-            source_identity: source.identity.as_ref().map_or_else(RawState::default, raw),
+            source_identity: source.identity.as_ref().map_or_else(RawState::default, raw_state),
             source_identity_schema_version: source.identity_schema_version,
         };
         let answer = host.provider.move_resource_state(&self.component.call, request);
-        let exchange = self.component.exchange("MoveResourceState");
-        let Some((exchange, response)) = self.component.ask(exchange, answer, &mut report).await else {
+        let exchange = self.component.start_exchange("MoveResourceState");
+        let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
-        let value = self.component.object(&response.target_state, &mut violations);
-        let identity = self.identity_of(response.target_identity.as_ref(), false, &mut violations);
+        let value = self.component.decode_object(&response.target_state, &mut violations);
+        let identity = self.decode_identity(response.target_identity.as_ref(), false, &mut violations);
         if !response.diagnostics.has_errors() && violations.is_empty() {
             violations.extend(rules::moved_state(self.component.block(), &value));
         }
-        let exchange = exchange.received("state", self.marked(&value));
-        self.component.answered(exchange, response.diagnostics, violations, &mut report);
+        let exchange = exchange.with_response_value("state", self.marked(&value));
+        self.component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         let state = ResourceState { value, private: response.target_private, identity, tainted: false };
         Step { value: Some(state).filter(|_| !report.failed()), report }
     }

@@ -43,12 +43,12 @@ impl Exchange {
         }
     }
 
-    pub(super) fn sent(mut self, name: &'static str, value: Value) -> Self {
+    pub(super) fn with_request_value(mut self, name: &'static str, value: Value) -> Self {
         self.sent.push((name, value));
         self
     }
 
-    pub(super) fn received(mut self, name: &'static str, value: Value) -> Self {
+    pub(super) fn with_response_value(mut self, name: &'static str, value: Value) -> Self {
         self.received.push((name, value));
         self
     }

@@ -27,7 +27,7 @@ pub struct Plan {
 }
 
 /// The inputs of a plan.
-pub(super) struct Start<'s> {
+pub(super) struct PlanInputs<'s> {
     pub(super) prior: Value,
     pub(super) private: Bytes,
     pub(super) identity: Option<&'s Value>,
@@ -36,7 +36,7 @@ pub(super) struct Start<'s> {
 }
 
 /// The result of one plan request.
-pub(super) struct Leg {
+pub(super) struct PlanResult {
     pub(super) planned: Value,
     pub(super) private: Bytes,
     pub(super) identity: Option<Value>,
@@ -52,16 +52,16 @@ impl ResourceHost<'_> {
             client_capabilities: CAPABILITIES,
         };
         let answer = self.component.host.provider.validate_resource_config(&self.component.call, request);
-        self.component.validated("ValidateResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
+        self.component.validate("ValidateResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
     }
 
     /// Plans the change from `prior` to `config`, or a create if `prior` is `None`. Returns `None` on failure.
     pub async fn plan(&self, config: &Value, prior: Option<&ResourceState>) -> Step<Option<Plan>> {
-        self.plan_again(config, prior, Bytes::new()).await
+        self.replan(config, prior, Bytes::new()).await
     }
 
     /// Plans with the private state of an earlier plan.
-    pub(super) async fn plan_again(
+    pub(super) async fn replan(
         &self,
         config: &Value,
         prior: Option<&ResourceState>,
@@ -74,23 +74,25 @@ impl ResourceHost<'_> {
         // A tainted object is planned as if it were not there, and then replaced.
         let usable = prior.filter(|prior| !prior.tainted);
         let start = match usable {
-            Some(prior) => Start {
+            Some(prior) => PlanInputs {
                 prior: prior.value.clone(),
                 private: prior.private.clone(),
                 identity: prior.identity.as_ref(),
                 planned_private,
             },
-            None => self.starting_empty(Bytes::new(), None, planned_private),
+            None => self.create_inputs(Bytes::new(), None, planned_private),
         };
         let before = start.prior.clone();
-        let Some(leg) = self.plan_leg(config, start, &mut report).await else { return Step { value: None, report } };
+        let Some(leg) = self.request_plan(config, start, &mut report).await else {
+            return Step { value: None, report };
+        };
         let decision = decide_action(self.component.block(), &before, &leg.planned, &leg.requires_replace);
-        report.broken(&self.component.subject, decision.violations);
+        report.add_violations(&self.component.subject, decision.violations);
         if report.failed() {
             return Step { value: None, report };
         }
         let (action, leg) = if decision.action == Action::Replace {
-            match self.second_leg(config, leg, &mut report).await {
+            match self.plan_replacement(config, leg, &mut report).await {
                 Some(leg) => (Action::Replace, leg),
                 None => return Step { value: None, report },
             }
@@ -125,13 +127,13 @@ impl ResourceHost<'_> {
         if !self.component.host.server.plan_destroy {
             return Step { value: Some(plan), report };
         }
-        let start = Start {
+        let start = PlanInputs {
             prior: prior.value.clone(),
             private: prior.private.clone(),
             identity: prior.identity.as_ref(),
             planned_private: Bytes::new(),
         };
-        match self.plan_leg(&null, start, &mut report).await {
+        match self.request_plan(&null, start, &mut report).await {
             Some(leg) => {
                 plan.private = leg.private;
                 plan.identity = leg.identity;
@@ -141,21 +143,21 @@ impl ResourceHost<'_> {
         }
     }
 
-    pub(super) fn starting_empty<'s>(
+    pub(super) fn create_inputs<'s>(
         &self,
         private: Bytes,
         identity: Option<&'s Value>,
         planned_private: Bytes,
-    ) -> Start<'s> {
-        Start { prior: Value::null(self.component.ty()), private, identity, planned_private }
+    ) -> PlanInputs<'s> {
+        PlanInputs { prior: Value::null(self.component.ty()), private, identity, planned_private }
     }
 
     /// Plans a replacement again as a create. Warnings usually repeat those of the first plan, so they are dropped
     /// unless the plan fails.
-    async fn second_leg(&self, config: &Value, first: Leg, report: &mut Report) -> Option<Leg> {
+    async fn plan_replacement(&self, config: &Value, first: PlanResult, report: &mut Report) -> Option<PlanResult> {
         let mut again = Report::default();
-        let start = self.starting_empty(first.private, first.identity.as_ref(), Bytes::new());
-        let leg = self.plan_leg(config, start, &mut again).await;
+        let start = self.create_inputs(first.private, first.identity.as_ref(), Bytes::new());
+        let leg = self.request_plan(config, start, &mut again).await;
         if again.failed() {
             report.extend(again);
         }
@@ -163,17 +165,22 @@ impl ResourceHost<'_> {
     }
 
     /// Sends one plan request and validates the response. Returns `None` on failure.
-    pub(super) async fn plan_leg(&self, config: &Value, start: Start<'_>, report: &mut Report) -> Option<Leg> {
+    pub(super) async fn request_plan(
+        &self,
+        config: &Value,
+        start: PlanInputs<'_>,
+        report: &mut Report,
+    ) -> Option<PlanResult> {
         let block = self.component.block();
         let destroy = config.is_null();
         let config = unset_computed_blocks(block, config);
         let proposed = if destroy { config.clone() } else { proposed_new_state(block, &start.prior, &config) };
         let exchange = self
             .component
-            .exchange("PlanResourceChange")
-            .sent("prior state", self.component.marked(&start.prior))
-            .sent("config", self.component.marked(&config))
-            .sent("proposed new state", self.component.marked(&proposed));
+            .start_exchange("PlanResourceChange")
+            .with_request_value("prior state", self.component.marked(&start.prior))
+            .with_request_value("config", self.component.marked(&config))
+            .with_request_value("proposed new state", self.component.marked(&proposed));
         let request = PlanResourceChangeRequest {
             type_name: Arc::clone(&self.component.type_name),
             prior_state: start.prior.clone().into(),
@@ -186,11 +193,11 @@ impl ResourceHost<'_> {
             provider_meta: self.component.host.meta(),
         };
         let answer = self.component.host.provider.plan_resource_change(&self.component.call, request);
-        let (exchange, response) = self.component.ask(exchange, answer, report).await?;
+        let (exchange, response) = self.component.await_response(exchange, answer, report).await?;
         let mut violations = Vec::new();
-        let planned = self.component.object(&response.planned_state, &mut violations);
+        let planned = self.component.decode_object(&response.planned_state, &mut violations);
         let may_be_unknown = start.prior.is_null() || destroy;
-        let identity = self.identity_of(response.planned_identity.as_ref(), may_be_unknown, &mut violations);
+        let identity = self.decode_identity(response.planned_identity.as_ref(), may_be_unknown, &mut violations);
         if !response.diagnostics.has_errors() {
             violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
             if violations.is_empty() {
@@ -202,9 +209,9 @@ impl ResourceHost<'_> {
             }
         }
         let failed = response.diagnostics.has_errors() || !violations.is_empty();
-        let exchange = exchange.received("planned state", self.component.marked(&planned));
-        self.component.answered(exchange, response.diagnostics, violations, report);
-        (!failed).then_some(Leg {
+        let exchange = exchange.with_response_value("planned state", self.component.marked(&planned));
+        self.component.finish_exchange(exchange, response.diagnostics, violations, report);
+        (!failed).then_some(PlanResult {
             planned,
             private: response.planned_private,
             identity,

@@ -28,27 +28,27 @@ impl Host {
             }
         };
         let shown = mark_sensitive(&schema.block, &config);
-        let exchange = Exchange::new("ValidateProviderConfig", "").sent("config", shown.clone());
+        let exchange = Exchange::new("ValidateProviderConfig", "").with_request_value("config", shown.clone());
         let request = ValidateProviderConfigRequest { config: config.clone().into() };
         let answer = self.provider.validate_provider_config(&self.options.call, request);
-        if let Some((exchange, response)) = self.ask(exchange, answer, &mut report).await {
-            let violations = self.memory.validated(exchange.procedure, "", &config, &response.diagnostics);
-            self.answered(exchange, response.diagnostics, violations, &mut report);
+        if let Some((exchange, response)) = self.await_response(exchange, answer, &mut report).await {
+            let violations = self.memory.check_validation(exchange.procedure, "", &config, &response.diagnostics);
+            self.finish_provider_exchange(exchange, response.diagnostics, violations, &mut report);
         }
         if report.failed() {
             return Step { value: (), report };
         }
-        let exchange = Exchange::new("ConfigureProvider", "").sent("config", shown);
+        let exchange = Exchange::new("ConfigureProvider", "").with_request_value("config", shown);
         let request = ConfigureProviderRequest {
             terraform_version: self.options.terraform_version.clone(),
             config: config.into(),
             client_capabilities: CAPABILITIES,
         };
         let answer = self.provider.configure_provider(&self.options.call, request);
-        if let Some((exchange, response)) = self.ask(exchange, answer, &mut report).await {
-            self.answered(exchange, response.diagnostics, Vec::new(), &mut report);
+        if let Some((exchange, response)) = self.await_response(exchange, answer, &mut report).await {
+            self.finish_provider_exchange(exchange, response.diagnostics, Vec::new(), &mut report);
         }
-        self.memory.configured();
+        self.memory.clear_validations();
         Step { value: (), report }
     }
 
@@ -81,15 +81,17 @@ impl Host {
     pub async fn metadata(&self) -> Step<Option<GetMetadataResponse>> {
         let mut report = Report::default();
         let answer = self.provider.get_metadata(&self.options.call, GetMetadataRequest {});
-        let Some((exchange, response)) = self.ask(Exchange::new("GetMetadata", ""), answer, &mut report).await else {
+        let Some((exchange, response)) =
+            self.await_response(Exchange::new("GetMetadata", ""), answer, &mut report).await
+        else {
             return Step { value: None, report };
         };
-        let violations = self.disagreements(&response);
-        self.answered(exchange, response.diagnostics.clone(), violations, &mut report);
+        let violations = self.metadata_mismatches(&response);
+        self.finish_provider_exchange(exchange, response.diagnostics.clone(), violations, &mut report);
         Step { value: Some(response), report }
     }
 
-    fn disagreements(&self, metadata: &GetMetadataResponse) -> Vec<Violation> {
+    fn metadata_mismatches(&self, metadata: &GetMetadataResponse) -> Vec<Violation> {
         let schema = &self.schema;
         let mut violations = Vec::new();
         let broken = |message: String| Violation::new(Rule::Protocol, Path::root(), message);
@@ -118,10 +120,12 @@ impl Host {
     pub async fn stop(&self) -> Step<()> {
         let mut report = Report::default();
         let answer = self.provider.stop_provider(&self.options.call, StopProviderRequest {});
-        if let Some((exchange, response)) = self.ask(Exchange::new("StopProvider", ""), answer, &mut report).await {
+        if let Some((exchange, response)) =
+            self.await_response(Exchange::new("StopProvider", ""), answer, &mut report).await
+        {
             let failure = (!response.error.is_empty())
                 .then(|| Diagnostic::error("Failed to stop the provider", response.error.clone()));
-            self.answered(exchange, failure.into_iter().collect(), Vec::new(), &mut report);
+            self.finish_provider_exchange(exchange, failure.into_iter().collect(), Vec::new(), &mut report);
         }
         Step { value: (), report }
     }

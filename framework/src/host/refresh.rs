@@ -11,8 +11,10 @@ impl ResourceHost<'_> {
     /// Reads the object. Returns `None` if it no longer exists, or the prior state on failure.
     pub async fn refresh(&self, state: &ResourceState) -> Step<Option<ResourceState>> {
         let mut report = Report::default();
-        let exchange =
-            self.component.exchange("ReadResource").sent("current state", self.component.marked(&state.value));
+        let exchange = self
+            .component
+            .start_exchange("ReadResource")
+            .with_request_value("current state", self.component.marked(&state.value));
         let request = ReadResourceRequest {
             type_name: Arc::clone(&self.component.type_name),
             current_state: state.value.clone().into(),
@@ -22,12 +24,12 @@ impl ResourceHost<'_> {
             provider_meta: self.component.host.meta(),
         };
         let answer = self.component.host.provider.read_resource(&self.component.call, request);
-        let Some((exchange, response)) = self.component.ask(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
             return Step { value: Some(state.clone()), report };
         };
         let mut violations = Vec::new();
-        let value = self.component.object(&response.new_state, &mut violations);
-        let identity = self.identity_of(response.new_identity.as_ref(), false, &mut violations);
+        let value = self.component.decode_object(&response.new_state, &mut violations);
+        let identity = self.decode_identity(response.new_identity.as_ref(), false, &mut violations);
         if !response.diagnostics.has_errors() {
             violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
             violations.extend(rules::identity_kept(state.identity.as_ref(), identity.as_ref()));
@@ -35,8 +37,8 @@ impl ResourceHost<'_> {
                 violations.extend(rules::read_result(self.component.block(), &value));
             }
         }
-        let exchange = exchange.received("new state", self.component.marked(&value));
-        self.component.answered(exchange, response.diagnostics, violations, &mut report);
+        let exchange = exchange.with_response_value("new state", self.component.marked(&value));
+        self.component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         let found = if report.failed() {
             Some(state.clone())
         } else if value.is_null() {

@@ -42,7 +42,7 @@ impl Report {
         self.exchanges.extend(other.exchanges);
     }
 
-    pub(super) fn broken(&mut self, subject: &str, violations: Vec<Violation>) {
+    pub(super) fn add_violations(&mut self, subject: &str, violations: Vec<Violation>) {
         self.diagnostics.extend(violations.iter().map(|violation| violation.to_diagnostic(subject)));
         self.violations.extend(violations);
     }

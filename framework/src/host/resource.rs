@@ -50,12 +50,12 @@ impl ResourceHost<'_> {
         let applied = self.apply(&plan, &config).await;
         report.extend(applied.report);
         let Some(state) = applied.value else { return Step { value: None, report } };
-        let state = if report.failed() { state } else { self.settled(&config, state, &mut report).await };
+        let state = if report.failed() { state } else { self.verify_converged(&config, state, &mut report).await };
         Step { value: Some(Converged { action: plan.action, state }), report }
     }
 
     /// Refreshes the state and checks that the next plan is empty.
-    async fn settled(&self, config: &Value, state: ResourceState, report: &mut Report) -> ResourceState {
+    async fn verify_converged(&self, config: &Value, state: ResourceState, report: &mut Report) -> ResourceState {
         let read = self.refresh(&state).await;
         report.extend(read.report);
         if report.failed() {

@@ -96,32 +96,34 @@ impl ResourceHost<'_> {
     /// Loads a stored state and upgrades it. Like Terraform, calls the provider even if the schema version is current.
     pub async fn load(&self, stored: &StoredState) -> Step<Option<ResourceState>> {
         let mut report = Report::default();
-        if let Err(diagnostic) = self.fits(stored) {
+        if let Err(diagnostic) = self.ensure_compatible(stored) {
             report.diagnostics.push(diagnostic);
             return Step { value: None, report };
         }
         let Ok(private) = STANDARD.decode(&stored.private) else {
-            report.diagnostics.push(self.unreadable("the private state is not valid base64"));
+            report.diagnostics.push(self.invalid_state_error("the private state is not valid base64"));
             return Step { value: None, report };
         };
         let request = UpgradeResourceStateRequest {
             type_name: std::sync::Arc::clone(&self.component.type_name),
             version: stored.schema_version,
-            raw_state: raw(&stored.attributes),
+            raw_state: raw_state(&stored.attributes),
         };
         let answer = self.component.host.provider.upgrade_resource_state(&self.component.call, request);
-        let Some((exchange, response)) =
-            self.component.ask(self.component.exchange("UpgradeResourceState"), answer, &mut report).await
+        let Some((exchange, response)) = self
+            .component
+            .await_response(self.component.start_exchange("UpgradeResourceState"), answer, &mut report)
+            .await
         else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
-        let value = self.component.object(&response.upgraded_state, &mut violations);
+        let value = self.component.decode_object(&response.upgraded_state, &mut violations);
         if !response.diagnostics.has_errors() && violations.is_empty() {
             violations.extend(rules::upgraded_state(self.component.block(), &value));
         }
-        let exchange = exchange.received("state", self.component.marked(&value));
-        self.component.answered(exchange, response.diagnostics, violations, &mut report);
+        let exchange = exchange.with_response_value("state", self.component.marked(&value));
+        self.component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         let identity = self.load_identity(stored, &mut report).await;
         if report.failed() || value.is_null() {
             return Step { value: None, report };
@@ -130,15 +132,15 @@ impl ResourceHost<'_> {
         Step { value: Some(state), report }
     }
 
-    fn fits(&self, stored: &StoredState) -> Result<(), Diagnostic> {
+    fn ensure_compatible(&self, stored: &StoredState) -> Result<(), Diagnostic> {
         if stored.type_name != *self.component.type_name {
-            return Err(self.unreadable(&format!(
+            return Err(self.invalid_state_error(&format!(
                 "found resource type {}, expected {}",
                 stored.type_name, self.component.type_name
             )));
         }
         if stored.schema_version > self.component.schema.version {
-            return Err(self.unreadable(&format!(
+            return Err(self.invalid_state_error(&format!(
                 "a newer provider wrote the state (schema version {}, but this provider supports up to {}); upgrade \
                  the provider",
                 stored.schema_version, self.component.schema.version
@@ -154,7 +156,7 @@ impl ResourceHost<'_> {
             return match json::from_json(identity, &schema.implied_type()) {
                 Ok(identity) => Some(identity),
                 Err(error) => {
-                    report.diagnostics.push(self.unreadable(&format!("invalid identity: {error}")));
+                    report.diagnostics.push(self.invalid_state_error(&format!("invalid identity: {error}")));
                     None
                 }
             };
@@ -162,17 +164,19 @@ impl ResourceHost<'_> {
         let request = UpgradeResourceIdentityRequest {
             type_name: std::sync::Arc::clone(&self.component.type_name),
             version: stored.identity_schema_version,
-            raw_identity: raw(identity),
+            raw_identity: raw_state(identity),
         };
         let answer = self.component.host.provider.upgrade_resource_identity(&self.component.call, request);
-        let (exchange, response) =
-            self.component.ask(self.component.exchange("UpgradeResourceIdentity"), answer, report).await?;
-        let identity = self.identity_of(Some(&response.upgraded_identity), false, &mut violations);
-        self.component.answered(exchange, response.diagnostics, violations, report);
+        let (exchange, response) = self
+            .component
+            .await_response(self.component.start_exchange("UpgradeResourceIdentity"), answer, report)
+            .await?;
+        let identity = self.decode_identity(Some(&response.upgraded_identity), false, &mut violations);
+        self.component.finish_exchange(exchange, response.diagnostics, violations, report);
         identity
     }
 
-    fn unreadable(&self, reason: &str) -> Diagnostic {
+    fn invalid_state_error(&self, reason: &str) -> Diagnostic {
         Diagnostic::error(
             "Invalid stored state",
             format!("Failed to load the stored state of {}: {reason}.", self.component.subject),
@@ -180,6 +184,6 @@ impl ResourceHost<'_> {
     }
 }
 
-pub(super) fn raw(json: &serde_json::Value) -> RawState {
+pub(super) fn raw_state(json: &serde_json::Value) -> RawState {
     RawState { json: Bytes::from(json.to_string()), ..RawState::default() }
 }

@@ -17,10 +17,10 @@ use super::component::{Component, component_methods};
 use super::{Report, Step};
 
 /// The chunk size that Terraform requests, in bytes.
-const WANTED_CHUNK: i64 = 8 << 20;
+const REQUESTED_CHUNK_SIZE: i64 = 8 << 20;
 
 /// The largest chunk size that Terraform accepts, in bytes.
-const LARGEST_CHUNK: i64 = 128 << 20;
+const MAX_CHUNK_SIZE: i64 = 128 << 20;
 
 /// An unconfigured state store. Created by [`super::Host::state_store`].
 pub struct StateStoreHost<'h> {
@@ -35,7 +35,7 @@ pub struct OpenStateStore<'h> {
 
 /// A reassembled chunk stream.
 #[derive(Default)]
-struct Joined {
+struct AssembledState {
     bytes: BytesMut,
     any: bool,
     diagnostics: Diagnostics,
@@ -53,12 +53,12 @@ impl<'h> StateStoreHost<'h> {
             config: config.clone().into(),
         };
         let answer = component.host.provider.validate_state_store_config(&component.call, request);
-        component.validated("ValidateStateStoreConfig", config, answer.map_ok(|response| response.diagnostics)).await
+        component.validate("ValidateStateStoreConfig", config, answer.map_ok(|response| response.diagnostics)).await
     }
 
     /// Validates a fully known configuration and configures the store. Returns `None` on failure.
     pub async fn configure(self, config: &Value) -> Step<Option<OpenStateStore<'h>>> {
-        self.configure_with_chunks_of(config, WANTED_CHUNK).await
+        self.configure_with_chunks_of(config, REQUESTED_CHUNK_SIZE).await
     }
 
     /// Like [`Self::configure`], but requests a chunk size in bytes. The provider may choose any other size that
@@ -66,31 +66,32 @@ impl<'h> StateStoreHost<'h> {
     pub async fn configure_with_chunks_of(self, config: &Value, chunk_size: i64) -> Step<Option<OpenStateStore<'h>>> {
         let mut report = self.validate(config).await.report;
         let component = self.component;
-        report.diagnostics.extend(component.not_known_yet(config));
+        report.diagnostics.extend(component.unknown_config_error(config));
         if report.failed() {
             return Step { value: None, report };
         }
         let exchange = component
-            .exchange("ConfigureStateStore")
-            .sent("config", component.marked(config))
-            .sent("chunk size", Value::number(chunk_size));
+            .start_exchange("ConfigureStateStore")
+            .with_request_value("config", component.marked(config))
+            .with_request_value("chunk size", Value::number(chunk_size));
         let request = ConfigureStateStoreRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
             chunk_size,
         };
         let answer = component.host.provider.configure_state_store(&component.call, request);
-        let Some((exchange, response)) = component.ask(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
         let agreed = response.chunk_size;
         let mut violations = Vec::new();
-        if !response.diagnostics.has_errors() && !(1..=LARGEST_CHUNK).contains(&agreed) {
-            violations
-                .push(broken(format!("invalid chunk size {agreed}: expected a value between 1 and {LARGEST_CHUNK}")));
+        if !response.diagnostics.has_errors() && !(1..=MAX_CHUNK_SIZE).contains(&agreed) {
+            violations.push(protocol_violation(format!(
+                "invalid chunk size {agreed}: expected a value between 1 and {MAX_CHUNK_SIZE}"
+            )));
         }
-        let exchange = exchange.received("chunk size", Value::number(agreed));
-        component.answered(exchange, response.diagnostics, violations, &mut report);
+        let exchange = exchange.with_response_value("chunk size", Value::number(agreed));
+        component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         let chunk_size = usize::try_from(agreed).unwrap_or(1);
         let open = (!report.failed()).then_some(OpenStateStore { component, chunk_size });
         Step { value: open, report }
@@ -109,21 +110,23 @@ impl OpenStateStore<'_> {
     pub async fn read(&self, state_id: &str) -> Step<Option<Bytes>> {
         let component = &self.component;
         let mut report = Report::default();
-        let exchange = component.exchange("ReadStateBytes").sent("state id", Value::string(state_id));
+        let exchange =
+            component.start_exchange("ReadStateBytes").with_request_value("state id", Value::string(state_id));
         let request =
             ReadStateBytesRequest { type_name: Arc::clone(&component.type_name), state_id: state_id.to_owned() };
-        let Some((exchange, joined)) = component.ask(exchange, self.joined(request), &mut report).await else {
+        let Some((exchange, joined)) = component.await_response(exchange, self.read_chunks(request), &mut report).await
+        else {
             return Step { value: None, report };
         };
-        component.answered(exchange, joined.diagnostics, joined.violations, &mut report);
+        component.finish_exchange(exchange, joined.diagnostics, joined.violations, &mut report);
         let found = joined.any && !report.failed();
         Step { value: found.then(|| joined.bytes.freeze()), report }
     }
 
-    async fn joined(&self, request: ReadStateBytesRequest) -> Result<Joined, CallError> {
+    async fn read_chunks(&self, request: ReadStateBytesRequest) -> Result<AssembledState, CallError> {
         let component = &self.component;
         let mut chunks = component.host.provider.read_state_bytes(&component.call, request).await?.chunks;
-        let (mut joined, mut total) = (Joined::default(), None);
+        let (mut joined, mut total) = (AssembledState::default(), None);
         while let Some(chunk) = chunks.next().await {
             let chunk = match chunk {
                 Ok(chunk) => chunk,
@@ -134,8 +137,8 @@ impl OpenStateStore<'_> {
             };
             joined.any = true;
             let expected = *total.get_or_insert(chunk.total_length);
-            if let Some(message) = self.misplaced(&chunk, expected, joined.bytes.len()) {
-                joined.violations.push(broken(message));
+            if let Some(message) = self.check_chunk(&chunk, expected, joined.bytes.len()) {
+                joined.violations.push(protocol_violation(message));
                 break;
             }
             joined.bytes.extend_from_slice(&chunk.bytes);
@@ -143,13 +146,13 @@ impl OpenStateStore<'_> {
         let complete = total.is_none_or(|total| usize::try_from(total) == Ok(joined.bytes.len()));
         if !complete && !joined.diagnostics.has_errors() && joined.violations.is_empty() {
             let (total, length) = (total.unwrap_or_default(), joined.bytes.len());
-            joined.violations.push(broken(format!("expected {total} bytes of state, received {length}")));
+            joined.violations.push(protocol_violation(format!("expected {total} bytes of state, received {length}")));
         }
         Ok(joined)
     }
 
     /// Validates a chunk that follows `read` of `total` bytes.
-    fn misplaced(&self, chunk: &StateChunk, total: i64, read: usize) -> Option<String> {
+    fn check_chunk(&self, chunk: &StateChunk, total: i64, read: usize) -> Option<String> {
         let (length, size) = (chunk.bytes.len(), self.chunk_size);
         let (start, end) = (as_i64(read), as_i64(read + length) - 1);
         if (chunk.start, chunk.end) != (start, end) {
@@ -176,20 +179,20 @@ impl OpenStateStore<'_> {
         let component = &self.component;
         let mut report = Report::default();
         let exchange = component
-            .exchange("WriteStateBytes")
-            .sent("state id", Value::string(state_id))
-            .sent("length", Value::number(as_i64(state.len())));
+            .start_exchange("WriteStateBytes")
+            .with_request_value("state id", Value::string(state_id))
+            .with_request_value("length", Value::number(as_i64(state.len())));
         let request = WriteStateBytesRequest {
             type_name: Arc::clone(&component.type_name),
             state_id: state_id.to_owned(),
-            chunks: stream::iter(self.cut(&state)).boxed(),
+            chunks: stream::iter(self.split_chunks(&state)).boxed(),
         };
         let answer = component.host.provider.write_state_bytes(&component.call, request);
-        component.told(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
+        component.await_diagnostics(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
         Step { value: (), report }
     }
 
-    fn cut(&self, state: &Bytes) -> Vec<StateChunk> {
+    fn split_chunks(&self, state: &Bytes) -> Vec<StateChunk> {
         let starts = (0..state.len()).step_by(self.chunk_size);
         starts
             .map(|start| {
@@ -208,21 +211,21 @@ impl OpenStateStore<'_> {
     pub async fn lock(&self, state_id: &str, operation: &str) -> Step<Option<String>> {
         let component = &self.component;
         let mut report = Report::default();
-        let exchange = component.exchange("LockState").sent("state id", Value::string(state_id));
+        let exchange = component.start_exchange("LockState").with_request_value("state id", Value::string(state_id));
         let request = LockStateRequest {
             type_name: Arc::clone(&component.type_name),
             state_id: state_id.to_owned(),
             operation: operation.to_owned(),
         };
         let answer = component.host.provider.lock_state(&component.call, request);
-        let Some((exchange, response)) = component.ask(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
         if response.lock_id.is_empty() && !response.diagnostics.has_errors() {
-            violations.push(broken("the provider returned an empty lock ID".to_owned()));
+            violations.push(protocol_violation("the provider returned an empty lock ID".to_owned()));
         }
-        component.answered(exchange, response.diagnostics, violations, &mut report);
+        component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         Step { value: Some(response.lock_id).filter(|_| !report.failed()), report }
     }
 
@@ -230,14 +233,14 @@ impl OpenStateStore<'_> {
     pub async fn unlock(&self, state_id: &str, lock_id: &str) -> Step<()> {
         let component = &self.component;
         let mut report = Report::default();
-        let exchange = component.exchange("UnlockState").sent("state id", Value::string(state_id));
+        let exchange = component.start_exchange("UnlockState").with_request_value("state id", Value::string(state_id));
         let request = UnlockStateRequest {
             type_name: Arc::clone(&component.type_name),
             state_id: state_id.to_owned(),
             lock_id: lock_id.to_owned(),
         };
         let answer = component.host.provider.unlock_state(&component.call, request);
-        component.told(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
+        component.await_diagnostics(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
         Step { value: (), report }
     }
 
@@ -247,11 +250,12 @@ impl OpenStateStore<'_> {
         let mut report = Report::default();
         let request = GetStatesRequest { type_name: Arc::clone(&component.type_name) };
         let answer = component.host.provider.get_states(&component.call, request);
-        let Some((exchange, response)) = component.ask(component.exchange("GetStates"), answer, &mut report).await
+        let Some((exchange, response)) =
+            component.await_response(component.start_exchange("GetStates"), answer, &mut report).await
         else {
             return Step { value: Vec::new(), report };
         };
-        component.answered(exchange, response.diagnostics, Vec::new(), &mut report);
+        component.finish_exchange(exchange, response.diagnostics, Vec::new(), &mut report);
         Step { value: response.state_ids, report }
     }
 
@@ -259,15 +263,15 @@ impl OpenStateStore<'_> {
     pub async fn delete(&self, state_id: &str) -> Step<()> {
         let component = &self.component;
         let mut report = Report::default();
-        let exchange = component.exchange("DeleteState").sent("state id", Value::string(state_id));
+        let exchange = component.start_exchange("DeleteState").with_request_value("state id", Value::string(state_id));
         let request = DeleteStateRequest { type_name: Arc::clone(&component.type_name), state_id: state_id.to_owned() };
         let answer = component.host.provider.delete_state(&component.call, request);
-        component.told(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
+        component.await_diagnostics(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
         Step { value: (), report }
     }
 }
 
-fn broken(message: String) -> Violation {
+fn protocol_violation(message: String) -> Violation {
     Violation::new(Rule::Protocol, Path::root(), message)
 }
 

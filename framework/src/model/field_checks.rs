@@ -6,7 +6,7 @@ use denobridge_core::cty::{PathStep, Value};
 use denobridge_core::planning::elements;
 
 use super::{Checks, ModelValue, ToValue};
-use crate::plan::parts::is_empty_collection;
+use crate::plan::traversal::is_empty_collection;
 use crate::validate;
 
 /// A field validator.
@@ -49,7 +49,7 @@ impl<T, S> Keyed for HashMap<String, T, S> {}
 
 /// Runs the validators of one field, and those of the models in it.
 pub fn check_field<F: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, own: &[&Check<F>]) {
-    in_field(object, name, checks, |value, checks| {
+    with_field(object, name, checks, |value, checks| {
         F::check(value, checks);
         check_value::<F>(value, checks, own);
     });
@@ -57,7 +57,7 @@ pub fn check_field<F: ModelValue>(object: &Value, name: &'static str, checks: &m
 
 /// Runs a validator on each known element of a field.
 pub fn check_elements<E: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, check: &Check<E>) {
-    in_field(object, name, checks, |value, checks| {
+    with_field(object, name, checks, |value, checks| {
         for (step, element) in elements(value) {
             checks.at(step, |checks| check_value::<E>(element, checks, &[check]));
         }
@@ -66,7 +66,7 @@ pub fn check_elements<E: ModelValue>(object: &Value, name: &'static str, checks:
 
 /// Runs a validator on each key of a field.
 pub fn check_keys<M: Keyed>(object: &Value, name: &'static str, checks: &mut Checks, check: &Check<String>) {
-    in_field(object, name, checks, |value, checks| {
+    with_field(object, name, checks, |value, checks| {
         for key in value.as_entries().into_iter().flat_map(BTreeMap::keys) {
             if let Err(reason) = check(&key.to_string()) {
                 checks.refuse(&format!("has the invalid key {key:?}: it {reason}"));
@@ -82,15 +82,15 @@ pub fn check_one_of<V: ToValue>(
     checks: &mut Checks,
     allowed: impl IntoIterator<Item = V>,
 ) {
-    in_field(object, name, checks, |value, checks| {
+    with_field(object, name, checks, |value, checks| {
         let allowed: Vec<Value> = allowed.into_iter().map(|value| value.to_value()).collect();
         if !validate::is_allowed(&allowed, value) {
-            checks.refuse(&validate::allowed_values(&allowed, value));
+            checks.refuse(&validate::describe_allowed(&allowed, value));
         }
     });
 }
 
-fn in_field(object: &Value, name: &'static str, checks: &mut Checks, check: impl FnOnce(&Value, &mut Checks)) {
+fn with_field(object: &Value, name: &'static str, checks: &mut Checks, check: impl FnOnce(&Value, &mut Checks)) {
     if let Some(value) = object.attribute(name) {
         checks.at(PathStep::Attribute(name.into()), |checks| check(value, checks));
     }
@@ -135,21 +135,21 @@ impl Relation {
         let (own, set, unset) = (is_set(name), with(true), with(false));
         let reason = match self {
             Self::ConflictsWith | Self::ExactlyOneOf if own == Some(true) && !set.is_empty() => {
-                format!("cannot be set together with {}", list(&set, "or"))
+                format!("cannot be set together with {}", join_names(&set, "or"))
             }
-            Self::ExactlyOneOf if set.len() > 1 => format!("allows only one of {}", list(&set, "and")),
+            Self::ExactlyOneOf if set.len() > 1 => format!("allows only one of {}", join_names(&set, "and")),
             Self::AlsoRequires if own == Some(true) && !unset.is_empty() => {
-                format!("also requires {}", list(&unset, "and"))
+                format!("also requires {}", join_names(&unset, "and"))
             }
             Self::ExactlyOneOf | Self::AtLeastOneOf if own == Some(false) && unset == others => {
-                format!("or {} must be set", list(&others, "or"))
+                format!("or {} must be set", join_names(&others, "or"))
             }
             _ => return,
         };
-        in_field(object, name, checks, |_, checks| checks.refuse(&reason));
+        with_field(object, name, checks, |_, checks| checks.refuse(&reason));
     }
 }
 
-fn list(names: &[&str], conjunction: &str) -> String {
+fn join_names(names: &[&str], conjunction: &str) -> String {
     names.iter().map(|name| format!("\"{name}\"")).collect::<Vec<_>>().join(&format!(" {conjunction} "))
 }

@@ -96,7 +96,7 @@ strings! {
     /// A JSON document. Whitespace, the order of keys and the spelling of numbers do not count as changes.
     JsonString {
         kind: Kind::Other,
-        equal: |(left, right)| is_same(document(left), document(right)),
+        equal: |(left, right)| both_some_and_equal(parse_document(left), parse_document(right)),
         validate: validators::json
     }
     /// A string whose letter case does not count as a change.
@@ -108,7 +108,7 @@ strings! {
     /// A duration such as `90s` or `1h30m`. Equally long durations do not count as a change.
     DurationString {
         kind: Kind::Duration,
-        equal: |(left, right)| is_same(parse_duration(left), parse_duration(right)),
+        equal: |(left, right)| both_some_and_equal(parse_duration(left), parse_duration(right)),
         validate: validators::duration
     }
 }
@@ -134,12 +134,12 @@ pub(crate) fn parse_duration(text: &str) -> Option<Duration> {
     humantime::parse_duration(text).ok()
 }
 
-fn is_same<T: PartialEq>(left: Option<T>, right: Option<T>) -> bool {
+fn both_some_and_equal<T: PartialEq>(left: Option<T>, right: Option<T>) -> bool {
     left.is_some() && left == right
 }
 
 /// Parses a document with exact numbers. Unlike a `serde_json::Value`, the result distinguishes every two documents.
-fn document(text: &str) -> Option<Value> {
+fn parse_document(text: &str) -> Option<Value> {
     let exact = json::parse(text.as_bytes()).ok()?;
     // `exact` may hold a number as a string, so the types come from an ordinary parse.
     json::from_json(&exact, &json::implied_type(&serde_json::from_str(text).ok()?)).ok()

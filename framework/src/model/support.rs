@@ -165,5 +165,5 @@ pub fn compare<F: ModelValue>(
 #[must_use]
 pub fn unknown_variant(values: &[&str]) -> ModelError {
     let values: Vec<Value> = values.iter().map(Value::string).collect();
-    ModelError::invalid_string(format!("the value {}", crate::validate::allowed_values(&values, &Value::string(""))))
+    ModelError::invalid_string(format!("the value {}", crate::validate::describe_allowed(&values, &Value::string(""))))
 }

@@ -33,15 +33,15 @@ struct Everything {
 
 #[derive(Clone, Debug, Model, PartialEq)]
 struct Inner {
-    #[tf(required, check = "low")]
+    #[tf(required, check = "validate_low_port")]
     port: Tf<u16>,
 }
 
-fn low(port: &u16) -> Result<(), String> {
+fn validate_low_port(port: &u16) -> Result<(), String> {
     if *port < 1024 { Ok(()) } else { Err("must be below 1024".to_owned()) }
 }
 
-fn tf<T: std::fmt::Debug + Clone>(known: impl Strategy<Value = T>) -> impl Strategy<Value = Tf<T>> {
+fn any_tf<T: std::fmt::Debug + Clone>(known: impl Strategy<Value = T>) -> impl Strategy<Value = Tf<T>> {
     prop_oneof![
         Just(Tf::Null),
         Just(Tf::unknown()),
@@ -50,17 +50,17 @@ fn tf<T: std::fmt::Debug + Clone>(known: impl Strategy<Value = T>) -> impl Strat
     ]
 }
 
-fn everything() -> impl Strategy<Value = Everything> {
+fn any_model() -> impl Strategy<Value = Everything> {
     let text = "[a-z0-9 ]{0,8}";
-    let inner = tf(any::<u16>()).prop_map(|port| Inner { port });
+    let inner = any_tf(any::<u16>()).prop_map(|port| Inner { port });
     let first = (
-        tf(text),
+        any_tf(text),
         any::<bool>(),
         "-?[0-9]{1,40}\\.[0-9]{1,40}",
         any::<i64>(),
         any::<u64>(),
         prop::option::of(-1e300..1e300f64),
-        tf(prop::collection::vec(tf(any::<i64>()), 0..4)),
+        any_tf(prop::collection::vec(any_tf(any::<i64>()), 0..4)),
     );
     let second = (
         prop::option::of(prop::collection::btree_set(text, 0..4)),
@@ -75,26 +75,26 @@ fn everything() -> impl Strategy<Value = Everything> {
         let (text, flag, exact, whole, large, double, list) = first;
         let (set, map, pair, secret, any, inner, block) = second;
         let block = block.into_iter().map(|port| Inner { port: port.into() }).collect();
-        let (exact, secret) = (printed(exact.parse().unwrap()), secret.map(Secret::new));
+        let (exact, secret) = (normalize_number(exact.parse().unwrap()), secret.map(Secret::new));
         Everything { text, flag, exact, whole, large, double, list, set, map, pair, secret, any, inner, block }
     })
 }
 
 /// A number as the wire gives it back: what is exactly a double is the double's shortest decimal then.
-fn printed(number: Number) -> Number {
+fn normalize_number(number: Number) -> Number {
     number.to_wire_f64().and_then(Number::from_f64).unwrap_or(number)
 }
 
 proptest! {
     #[test]
-    fn round_trips_through_values(model in everything()) {
+    fn round_trips_through_values(model in any_model()) {
         let value = model.to_value();
         prop_assert!(value.ty().conforms_to(&Everything::ty()), "{:?}", value.ty());
         prop_assert_eq!(Everything::from_value(&value), Ok(model));
     }
 
     #[test]
-    fn round_trips_through_wire_format(model in everything()) {
+    fn round_trips_through_wire_format(model in any_model()) {
         let ty = Everything::ty();
         let bytes = denobridge_core::cty::msgpack::encode(&model.to_value(), &ty).unwrap();
         let value = denobridge_core::cty::msgpack::decode(&bytes, &ty).unwrap();

@@ -7,7 +7,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use denobridge_core::cty::{PathStep, Value, ValueKind};
 use denobridge_core::planning::{elements, same_value, unknowns_as_null, with_elements};
 
-use super::parts::map_parts;
+use super::traversal::map_parts;
 use crate::model::{FieldRules, Kind};
 
 /// Whether the field's own equality holds for two different values.
@@ -26,7 +26,8 @@ pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, wanted: &Value)
     }
     match (existing.kind(), wanted.kind()) {
         (ValueKind::Set(_, existing), ValueKind::Set(_, wanted)) => {
-            existing.len() == wanted.len() && pair(rules.elements(), existing, wanted).iter().all(Option::is_some)
+            existing.len() == wanted.len()
+                && pair_elements(rules.elements(), existing, wanted).iter().all(Option::is_some)
         }
         (ValueKind::List(..), ValueKind::List(..))
         | (ValueKind::Tuple(_), ValueKind::Tuple(_))
@@ -42,14 +43,14 @@ pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, wanted: &Value)
 }
 
 /// For each wanted element of a set, the index of an existing element that it [leaves unchanged](is_unchanged).
-pub(super) fn pair(rules: &FieldRules, existing: &[Value], wanted: &[Value]) -> Vec<Option<usize>> {
+pub(super) fn pair_elements(rules: &FieldRules, existing: &[Value], wanted: &[Value]) -> Vec<Option<usize>> {
     let mut unpaired: HashMap<u64, Vec<usize>> = HashMap::new();
     for (index, element) in existing.iter().enumerate() {
         unpaired.entry(fingerprint(rules, element)).or_default().push(index);
     }
     // An element that omits a computed attribute must not take the partner of one that sets it.
     let mut order: Vec<usize> = (0..wanted.len()).collect();
-    order.sort_by_cached_key(|index| Reverse(size(&wanted[*index])));
+    order.sort_by_cached_key(|index| Reverse(value_size(&wanted[*index])));
     let mut partners = vec![None; wanted.len()];
     for index in order {
         let Some(candidates) = unpaired.get_mut(&fingerprint(rules, &wanted[index])) else { continue };
@@ -71,8 +72,8 @@ fn fingerprint(rules: &FieldRules, value: &Value) -> u64 {
     hasher.finish()
 }
 
-fn size(value: &Value) -> usize {
-    usize::from(!value.is_null()) + value.children().map(size).sum::<usize>()
+fn value_size(value: &Value) -> usize {
+    usize::from(!value.is_null()) + value.children().map(value_size).sum::<usize>()
 }
 
 /// Gives each part of a handler's result the spelling that it has in `request`, if both mean the same. Terraform would
@@ -87,7 +88,8 @@ pub(crate) fn with_requested_spelling(rules: &FieldRules, result: &Value, reques
     if let (ValueKind::Set(_, returned), ValueKind::Set(_, requested)) = (result.kind(), request.kind()) {
         let known: Vec<Value> = requested.iter().map(unknowns_as_null).collect();
         let mut elements = returned.to_vec();
-        for (partner, requested) in pair(rules.elements(), returned, &known).into_iter().zip(requested.iter()) {
+        for (partner, requested) in pair_elements(rules.elements(), returned, &known).into_iter().zip(requested.iter())
+        {
             if let Some(index) = partner {
                 elements[index] = with_requested_spelling(rules.elements(), &returned[index], requested);
             }

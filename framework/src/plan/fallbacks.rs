@@ -3,8 +3,8 @@
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::planning::{same_value, with_elements};
 
-use super::equality::{is_equal, is_unchanged, pair};
-use super::parts::map_parts;
+use super::equality::{is_equal, is_unchanged, pair_elements};
+use super::traversal::map_parts;
 use crate::model::FieldRules;
 
 /// Sets the default of every attribute that a configuration omits.
@@ -24,7 +24,7 @@ pub(super) fn apply(rules: &FieldRules, prior: Option<&Value>, config: &Value, p
             rules.default.as_ref().or(prior.filter(|_| rules.schema.uses_state)).unwrap_or(proposed).clone()
         }
         _ if !rules.schema.is_nested => proposed.clone(),
-        ValueKind::Set(..) => in_set(rules.elements(), prior, config, proposed),
+        ValueKind::Set(..) => apply_to_set(rules.elements(), prior, config, proposed),
         _ => map_parts(proposed, |step, part| match config.step(step) {
             Some(config) => apply(rules.child(step), prior.and_then(|prior| prior.step(step)), config, part),
             None => part.clone(),
@@ -42,12 +42,12 @@ pub(super) fn apply(rules: &FieldRules, prior: Option<&Value>, config: &Value, p
 }
 
 /// The host pairs set elements without knowing defaults or equality, so this starts again from the configuration.
-fn in_set(rules: &FieldRules, prior: Option<&Value>, config: &Value, proposed: &Value) -> Value {
+fn apply_to_set(rules: &FieldRules, prior: Option<&Value>, config: &Value, proposed: &Value) -> Value {
     let Some(configured) = config.as_elements() else { return proposed.clone() };
     let wanted: Vec<Value> = configured.iter().map(|element| with_defaults(rules, element)).collect();
     // An unknown element may later turn out to be the partner of any prior one.
     let prior = prior.filter(|_| config.is_wholly_known()).and_then(Value::as_elements).unwrap_or_default();
-    let partners = pair(rules, prior, &wanted);
+    let partners = pair_elements(rules, prior, &wanted);
     let planned = partners.into_iter().zip(wanted).map(|(partner, wanted)| match partner {
         Some(index) => prior[index].clone().with_marks(wanted.marks_deep()),
         None => wanted,

@@ -5,20 +5,26 @@ use std::collections::HashSet;
 use denobridge_core::cty::{Path, PathStep, Type, Value, ValueKind};
 use denobridge_core::planning::elements;
 
-use super::equality::{is_unchanged, pair};
-use super::parts::is_empty_collection;
+use super::equality::{is_unchanged, pair_elements};
+use super::traversal::is_empty_collection;
 use crate::model::{FieldRules, Replacement};
 
 /// Returns the paths that force replacement. Computed attributes of `planned` must not be marked unknown yet, because
 /// an unrelated update would then replace the object.
-pub(super) fn paths(rules: &FieldRules, prior: &Value, planned: &Value) -> Vec<Path> {
+pub(super) fn find_paths(rules: &FieldRules, prior: &Value, planned: &Value) -> Vec<Path> {
     let mut found = Vec::new();
-    collect(rules, Some(prior), Some(planned), &mut Path::root(), &mut found);
+    collect_paths(rules, Some(prior), Some(planned), &mut Path::root(), &mut found);
     found
 }
 
 /// A value is `None` if the object or element that would hold it does not exist.
-fn collect(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>, path: &mut Path, found: &mut Vec<Path>) {
+fn collect_paths(
+    rules: &FieldRules,
+    prior: Option<&Value>,
+    planned: Option<&Value>,
+    path: &mut Path,
+    found: &mut Vec<Path>,
+) {
     if !rules.contains.replacement {
         return;
     }
@@ -47,7 +53,7 @@ fn collect(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>, p
             for step in steps.filter(|step| seen.insert(step.clone())) {
                 let (rules, prior, planned) = (rules.child(&step), before.step(&step), after.step(&step));
                 path.push(step);
-                collect(rules, prior, planned, path, found);
+                collect_paths(rules, prior, planned, path, found);
                 path.pop();
             }
             false
@@ -64,7 +70,7 @@ fn collect(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>, p
 /// no equally similar element would force replacement: `update` cannot move an immutable value between elements.
 fn changes_set(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
     let (prior, planned) = (prior.as_elements().unwrap_or_default(), planned.as_elements().unwrap_or_default());
-    let partners = pair(rules, prior, planned);
+    let partners = pair_elements(rules, prior, planned);
     let paired: HashSet<usize> = partners.iter().flatten().copied().collect();
     let removed: Vec<&Value> = (0..prior.len()).filter(|index| !paired.contains(index)).map(|at| &prior[at]).collect();
     let added: Vec<&Value> = planned.iter().zip(&partners).filter(|(_, it)| it.is_none()).map(|(it, _)| it).collect();
@@ -75,7 +81,7 @@ fn changes_set(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
     let edit = |own, other| if grows { (own, other) } else { (other, own) };
     let replaces = |(prior, planned)| {
         let mut found = Vec::new();
-        collect(rules, prior, planned, &mut Path::root(), &mut found);
+        collect_paths(rules, prior, planned, &mut Path::root(), &mut found);
         !found.is_empty()
     };
     while !pending.is_empty() {

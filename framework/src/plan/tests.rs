@@ -53,32 +53,32 @@ fn thing(name: &str, size: Option<i32>, computed: bool, rules: Vec<Value>) -> Va
     ])
 }
 
-fn start(config: Value, prior: Value, proposed: Value) -> PlanEdit {
+fn start_plan(config: Value, prior: Value, proposed: Value) -> PlanEdit {
     PlanEdit::start(&rules(), PlanInput { config, prior, proposed, private: PrivateData::default() })
 }
 
-fn unknown(edit: &PlanEdit) -> Vec<String> {
+fn planned_unknowns(edit: &PlanEdit) -> Vec<String> {
     denobridge_core::planning::unknown_paths(edit.planned()).iter().map(ToString::to_string).collect()
 }
 
-fn replacing(edit: PlanEdit) -> Vec<String> {
+fn replace_paths(edit: PlanEdit) -> Vec<String> {
     edit.finish().1.iter().map(ToString::to_string).collect()
 }
 
 #[test]
 fn create_marks_computed_unknown_and_clears_write_only() {
     let config = thing("a", None, false, vec![rule(80, None)]).with_attribute("secret", Value::string("s"));
-    let edit = start(config.clone(), null(), config);
+    let edit = start_plan(config.clone(), null(), config);
     assert_eq!(edit.kind(), PlanKind::Create);
-    assert_eq!(unknown(&edit), ["id", "rules[0].handle", "serial", "size"]);
+    assert_eq!(planned_unknowns(&edit), ["id", "rules[0].handle", "serial", "size"]);
     assert!(edit.planned().attribute("secret").is_some_and(Value::is_null));
-    assert!(replacing(edit).is_empty());
+    assert!(replace_paths(edit).is_empty());
 }
 
 #[test]
 fn no_op_has_no_unknowns() {
     let prior = thing("a", Some(3), true, vec![rule(80, Some("h"))]);
-    let edit = start(thing("a", None, false, vec![rule(80, None)]), prior.clone(), prior.clone());
+    let edit = start_plan(thing("a", None, false, vec![rule(80, None)]), prior.clone(), prior.clone());
     assert!(!edit.has_changes());
     assert_eq!(edit.planned(), &prior);
 }
@@ -88,36 +88,36 @@ fn update_marks_computed_unknown_unless_preserved() {
     let prior = thing("a", Some(3), true, vec![rule(80, Some("h"))]);
     let config = thing("a", Some(4), false, vec![rule(80, None)]);
     let proposed = thing("a", Some(4), true, vec![rule(80, Some("h"))]);
-    let edit = start(config, prior, proposed);
+    let edit = start_plan(config, prior, proposed);
     assert_eq!(edit.kind(), PlanKind::Update);
-    assert_eq!(unknown(&edit), ["rules[0].handle", "serial"]);
+    assert_eq!(planned_unknowns(&edit), ["rules[0].handle", "serial"]);
     assert_eq!(edit.planned().attribute("id"), Some(&Value::string("id-1")));
-    assert!(replacing(edit).is_empty());
+    assert!(replace_paths(edit).is_empty());
 }
 
 #[test]
 fn changed_annotated_attributes_force_replacement() {
     let prior = thing("a", Some(3), true, vec![]);
-    let edit = start(thing("b", None, false, vec![]), prior, thing("b", Some(3), true, vec![]));
-    assert_eq!(replacing(edit), ["name"]);
+    let edit = start_plan(thing("b", None, false, vec![]), prior, thing("b", Some(3), true, vec![]));
+    assert_eq!(replace_paths(edit), ["name"]);
 }
 
 #[test]
 fn replace_paths_are_sorted_and_deduplicated() {
     let prior = thing("a", Some(3), true, vec![]);
-    let mut edit = start(thing("b", None, false, vec![]), prior, thing("b", Some(3), true, vec![]));
+    let mut edit = start_plan(thing("b", None, false, vec![]), prior, thing("b", Some(3), true, vec![]));
     for name in ["size", "name", "id", "size"] {
         edit.require_replace(Path::root().attribute(name));
     }
-    assert_eq!(replacing(edit), ["id", "name", "size"]);
+    assert_eq!(replace_paths(edit), ["id", "name", "size"]);
 }
 
 #[test]
 fn resource_can_force_and_suppress_changes() {
     let prior = thing("a", Some(3), true, vec![]);
-    let mut edit = start(thing("a", Some(3), false, vec![]), prior.clone(), prior.clone());
+    let mut edit = start_plan(thing("a", Some(3), false, vec![]), prior.clone(), prior.clone());
     edit.expect_changes();
-    assert_eq!(unknown(&edit), ["serial"]);
+    assert_eq!(planned_unknowns(&edit), ["serial"]);
     edit.set("serial", Value::number(8));
     assert_eq!(edit.planned().attribute("serial"), Some(&Value::number(8)));
     assert!(edit.has_changes());
@@ -127,7 +127,7 @@ fn resource_can_force_and_suppress_changes() {
 
 #[test]
 fn delete_plans_null() {
-    let mut edit = start(null(), thing("a", Some(3), true, vec![]), null());
+    let mut edit = start_plan(null(), thing("a", Some(3), true, vec![]), null());
     assert_eq!(edit.kind(), PlanKind::Delete);
     edit.expect_changes();
     assert!(edit.finish().0.is_null());
@@ -228,7 +228,7 @@ fn unknown_parent_forces_replacement() {
             private: PrivateData::default(),
         };
         let edit = PlanEdit::start(&Rules::new(&block, Vec::new()), input);
-        assert_eq!(replacing(edit), expected, "{disk:?}");
+        assert_eq!(replace_paths(edit), expected, "{disk:?}");
     }
     // What is neither there nor was there is no reason to replace: core refuses a path to it.
     // What may come to be there is one.
@@ -237,12 +237,12 @@ fn unknown_parent_forces_replacement() {
         let (config, prior, proposed) = (now.clone(), nothing.clone(), now);
         let mut edit = PlanEdit::start(&block, PlanInput { config, prior, proposed, private: PrivateData::default() });
         edit.expect_changes();
-        assert_eq!(replacing(edit), expected);
+        assert_eq!(replace_paths(edit), expected);
     }
 }
 
 /// Attributes and blocks in every nesting, each with a required `port` and a `size` that `change` makes what it is to be.
-fn nested(change: impl Fn(&mut Attribute)) -> Block {
+fn block_with_all_nestings(change: impl Fn(&mut Attribute)) -> Block {
     let parts = || {
         let mut size = attribute("size", Type::Number, |a| (a.optional, a.computed) = (true, true));
         change(&mut size);
@@ -268,7 +268,7 @@ fn nested(change: impl Fn(&mut Attribute)) -> Block {
 }
 
 /// A value of such a block in which every size is that one.
-fn sized(size: Option<i32>) -> Value {
+fn value_with_size(size: Option<i32>) -> Value {
     let size = size.map_or_else(|| Value::null(Type::Number), Value::number);
     let parts = || [("port", Value::number(80)), ("size", size.clone())];
     let part = || Value::object(parts());
@@ -292,16 +292,16 @@ fn defaults_apply_in_every_nesting() {
     };
     let plan = |config: Value, prior: Value, proposed: Value| {
         let input = PlanInput { config, prior, proposed, private: PrivateData::default() };
-        PlanEdit::start(&Rules::new(&nested(default), Vec::new()), input)
+        PlanEdit::start(&Rules::new(&block_with_all_nestings(default), Vec::new()), input)
     };
-    let new = Value::null(sized(None).ty());
-    assert_eq!(plan(sized(None), new.clone(), sized(None)).planned(), &sized(Some(5)));
-    assert_eq!(plan(sized(Some(7)), new, sized(Some(7))).planned(), &sized(Some(7)));
+    let new = Value::null(value_with_size(None).ty());
+    assert_eq!(plan(value_with_size(None), new.clone(), value_with_size(None)).planned(), &value_with_size(Some(5)));
+    assert_eq!(plan(value_with_size(Some(7)), new, value_with_size(Some(7))).planned(), &value_with_size(Some(7)));
     // What was there before does not stand in for the configuration: out of it again, the default counts.
-    let edit = plan(sized(None), sized(Some(7)), sized(Some(7)));
-    assert_eq!(edit.planned(), &sized(Some(5)));
+    let edit = plan(value_with_size(None), value_with_size(Some(7)), value_with_size(Some(7)));
+    assert_eq!(edit.planned(), &value_with_size(Some(5)));
     assert!(edit.has_changes());
-    assert!(!plan(sized(None), sized(Some(5)), sized(Some(5))).has_changes());
+    assert!(!plan(value_with_size(None), value_with_size(Some(5)), value_with_size(Some(5))).has_changes());
 }
 
 #[test]
@@ -316,8 +316,12 @@ fn generated_config_has_only_configurable_attributes() {
         (|a| (a.optional, a.computed, a.required, a.deprecation) = (false, false, true, Some("old".to_owned())), true),
     ];
     for (flag, written) in flags {
-        let expected = if written { sized(Some(3)) } else { sized(None) };
-        assert_eq!(config_of(&nested(flag), &sized(Some(3))), expected, "written: {written}");
+        let expected = if written { value_with_size(Some(3)) } else { value_with_size(None) };
+        assert_eq!(
+            config_of(&block_with_all_nestings(flag), &value_with_size(Some(3))),
+            expected,
+            "written: {written}"
+        );
     }
     // What is computed as a whole is left out as a whole, and what is not there stays so.
     let whole = Attribute { computed: true, ..Attribute::nested("whole", Nesting::List, vec![]) };

@@ -3,25 +3,25 @@
 use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
-use super::parts::map_parts;
+use super::traversal::map_parts;
 
 /// Marks unconfigured computed attributes as unknown. Set elements cannot be matched with configured ones, so only
 /// their null attributes become unknown, or all of them if the set is not fully known.
-pub(super) fn computed_unknown(block: &Block, planned: &Value, config: &Value) -> Value {
-    let planned = in_attributes(&block.attributes, planned, config);
+pub(super) fn mark_computed_unknown(block: &Block, planned: &Value, config: &Value) -> Value {
+    let planned = mark_attributes(&block.attributes, planned, config);
     block.blocks.iter().fold(planned, |planned, nested| {
         let (Some(inner), Some(inner_config)) = (planned.attribute(&nested.name), config.attribute(&nested.name))
         else {
             return planned;
         };
-        let inner = in_objects(nested.nesting, inner, inner_config, &|object, config| {
-            computed_unknown(&nested.block, object, config)
+        let inner = map_objects(nested.nesting, inner, inner_config, &|object, config| {
+            mark_computed_unknown(&nested.block, object, config)
         });
         planned.with_attribute(nested.name.clone(), inner)
     })
 }
 
-fn in_attributes(attributes: &[Attribute], planned: &Value, config: &Value) -> Value {
+fn mark_attributes(attributes: &[Attribute], planned: &Value, config: &Value) -> Value {
     if planned.as_entries().is_none() {
         return planned.clone();
     }
@@ -43,7 +43,7 @@ fn in_attributes(attributes: &[Attribute], planned: &Value, config: &Value) -> V
             }
             (AttributeType::Nested(nested), Some(config)) => {
                 let Some(inner) = planned.attribute(&attribute.name) else { return planned };
-                in_nested(nested, inner, config)
+                mark_nested(nested, inner, config)
             }
             _ => return planned,
         };
@@ -55,11 +55,11 @@ fn keeps_state(attribute: &Attribute) -> bool {
     attribute.annotations.as_ref().is_some_and(|annotations| annotations.keeps_state)
 }
 
-fn in_nested(nested: &NestedObject, planned: &Value, config: &Value) -> Value {
-    in_objects(nested.nesting, planned, config, &|object, config| in_attributes(&nested.attributes, object, config))
+fn mark_nested(nested: &NestedObject, planned: &Value, config: &Value) -> Value {
+    map_objects(nested.nesting, planned, config, &|object, config| mark_attributes(&nested.attributes, object, config))
 }
 
-fn in_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn(&Value, &Value) -> Value) -> Value {
+fn map_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn(&Value, &Value) -> Value) -> Value {
     match (nesting, planned.kind()) {
         (_, ValueKind::Null(_) | ValueKind::Unknown(..)) => planned.clone(),
         (Nesting::Set, ValueKind::Set(element, items)) => {
@@ -67,7 +67,7 @@ fn in_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn
             // copied to an element now could then be missing from the final plan.
             let is_final = config.is_wholly_known();
             let items = if is_final { items.as_slice() } else { config.as_elements().unwrap_or(items) };
-            let items = items.iter().map(with_parts);
+            let items = items.iter().map(expand_unknown_object);
             let items: Vec<Value> = items.map(|item| change(&item, &item)).collect();
             Value::set(element.clone(), items).with_marks(planned.marks())
         }
@@ -81,7 +81,7 @@ fn in_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn
 }
 
 /// Expands an unknown object to an object of unknown attributes, because Terraform rejects unknown blocks.
-fn with_parts(object: &Value) -> Value {
+fn expand_unknown_object(object: &Value) -> Value {
     match object.kind() {
         ValueKind::Unknown(Type::Object(ty), _) => {
             let parts = ty.attributes.iter().map(|(name, ty)| (name.clone(), Value::unknown(ty.clone())));
@@ -101,7 +101,7 @@ pub(super) fn without_refinements(value: &Value) -> Value {
 }
 
 /// The value with its part at `steps` replaced; unchanged where there is no such part.
-pub(super) fn with_part(value: &Value, steps: &[PathStep], part: Value) -> Value {
+pub(super) fn replace_at(value: &Value, steps: &[PathStep], part: Value) -> Value {
     let Some((first, rest)) = steps.split_first() else { return part.with_marks(value.marks()) };
-    map_parts(value, |step, child| if step == first { with_part(child, rest, part.clone()) } else { child.clone() })
+    map_parts(value, |step, child| if step == first { replace_at(child, rest, part.clone()) } else { child.clone() })
 }

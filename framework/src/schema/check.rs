@@ -6,7 +6,7 @@ use denobridge_core::cty::{Path, PathStep, Type};
 use denobridge_core::limits::MAX_DEPTH;
 use denobridge_core::schema::{Attribute, AttributeType, Block, IdentitySchema, NestedBlock, Nesting, Schema};
 
-use super::fault::{SchemaFault, SchemaProblem};
+use super::error::{SchemaFault, SchemaProblem};
 
 /// The kind of schema, which selects the validation rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,11 +38,12 @@ pub fn is_reserved(kind: SchemaKind, name: &str) -> bool {
 /// Returns all errors in a schema, with their paths. `component` labels the errors.
 #[must_use]
 pub fn check(component: &str, kind: SchemaKind, schema: &Schema) -> Vec<SchemaProblem> {
-    let mut checker = Checker { component, kind, path: Path::root(), within: Within::default(), problems: Vec::new() };
+    let mut checker =
+        Checker { component, kind, path: Path::root(), within: NestingContext::default(), problems: Vec::new() };
     if schema.version < 0 {
-        checker.found(SchemaFault::NegativeVersion(schema.version));
+        checker.report(SchemaFault::NegativeVersion(schema.version));
     }
-    checker.block(&schema.block);
+    checker.check_block(&schema.block);
     checker.problems
 }
 
@@ -50,28 +51,29 @@ pub fn check(component: &str, kind: SchemaKind, schema: &Schema) -> Vec<SchemaPr
 #[must_use]
 pub fn check_identity(component: &str, schema: &IdentitySchema) -> Vec<SchemaProblem> {
     let kind = SchemaKind::Other;
-    let mut checker = Checker { component, kind, path: Path::root(), within: Within::default(), problems: Vec::new() };
+    let mut checker =
+        Checker { component, kind, path: Path::root(), within: NestingContext::default(), problems: Vec::new() };
     if schema.version < 0 {
-        checker.found(SchemaFault::NegativeVersion(schema.version));
+        checker.report(SchemaFault::NegativeVersion(schema.version));
     }
     let mut names = BTreeSet::new();
     for attribute in &schema.attributes {
-        checker.at(&attribute.name, |checker| {
+        checker.with_path(&attribute.name, |checker| {
             if !is_identifier(&attribute.name) {
-                checker.found(SchemaFault::Name);
+                checker.report(SchemaFault::Name);
             }
             if !names.insert(&attribute.name) {
-                checker.found(SchemaFault::Duplicate);
+                checker.report(SchemaFault::Duplicate);
             }
             let fits = match &attribute.ty {
                 Type::List(element) => element.is_primitive(),
                 ty => ty.is_primitive(),
             };
             if !fits {
-                checker.found(SchemaFault::IdentityType(attribute.ty.clone()));
+                checker.report(SchemaFault::IdentityType(attribute.ty.clone()));
             }
             if attribute.required_for_import == attribute.optional_for_import {
-                checker.found(SchemaFault::IdentityFlag);
+                checker.report(SchemaFault::IdentityFlag);
             }
         });
     }
@@ -80,13 +82,13 @@ pub fn check_identity(component: &str, schema: &IdentitySchema) -> Vec<SchemaPro
 
 /// The nesting context of the current attribute.
 #[derive(Clone, Copy, Default)]
-struct Within {
+struct NestingContext {
     collection: bool,
     set: bool,
     depth: usize,
 }
 
-impl Within {
+impl NestingContext {
     fn nested(self, nesting: Nesting) -> Self {
         Self {
             collection: self.collection || matches!(nesting, Nesting::List | Nesting::Set | Nesting::Map),
@@ -101,133 +103,135 @@ struct Checker<'c> {
     component: &'c str,
     kind: SchemaKind,
     path: Path,
-    within: Within,
+    within: NestingContext,
     problems: Vec<SchemaProblem>,
 }
 
 impl Checker<'_> {
-    fn found(&mut self, fault: SchemaFault) {
+    fn report(&mut self, fault: SchemaFault) {
         self.problems.push(SchemaProblem { component: self.component.to_owned(), path: self.path.clone(), fault });
     }
 
-    fn found_if(&mut self, wrong: bool, fault: SchemaFault) {
+    fn report_if(&mut self, wrong: bool, fault: SchemaFault) {
         if wrong {
-            self.found(fault);
+            self.report(fault);
         }
     }
 
-    fn at(&mut self, name: &std::sync::Arc<str>, check: impl FnOnce(&mut Self)) {
+    fn with_path(&mut self, name: &std::sync::Arc<str>, check: impl FnOnce(&mut Self)) {
         self.path.push(PathStep::Attribute(std::sync::Arc::clone(name)));
         check(self);
         self.path.pop();
     }
 
-    fn inside(&mut self, nesting: Nesting, check: impl FnOnce(&mut Self)) {
+    fn with_nesting(&mut self, nesting: Nesting, check: impl FnOnce(&mut Self)) {
         let around = self.within;
         self.within = around.nested(nesting);
         // Report excessive depth once and stop descending.
         if self.within.depth > MAX_DEPTH {
-            self.found(SchemaFault::TooDeep(MAX_DEPTH));
+            self.report(SchemaFault::TooDeep(MAX_DEPTH));
         } else {
             check(self);
         }
         self.within = around;
     }
 
-    fn block(&mut self, block: &Block) {
-        self.attributes(&block.attributes, &mut BTreeSet::new());
+    fn check_block(&mut self, block: &Block) {
+        self.check_attributes(&block.attributes, &mut BTreeSet::new());
         let mut names: BTreeSet<&str> = block.attributes.iter().map(|attribute| &*attribute.name).collect();
         for nested in &block.blocks {
-            self.at(&nested.name, |checker| {
-                checker.found_if(!is_block_name(&nested.name), SchemaFault::Name);
-                checker.found_if(!names.insert(&nested.name), SchemaFault::Duplicate);
-                checker.reserved(&nested.name);
-                checker.nested_block(nested);
+            self.with_path(&nested.name, |checker| {
+                checker.report_if(!is_block_name(&nested.name), SchemaFault::Name);
+                checker.report_if(!names.insert(&nested.name), SchemaFault::Duplicate);
+                checker.check_reserved(&nested.name);
+                checker.check_nested_block(nested);
             });
         }
     }
 
-    fn attributes<'a>(&mut self, attributes: &'a [Attribute], names: &mut BTreeSet<&'a str>) {
+    fn check_attributes<'a>(&mut self, attributes: &'a [Attribute], names: &mut BTreeSet<&'a str>) {
         for attribute in attributes {
-            self.at(&attribute.name, |checker| {
-                checker.found_if(!is_identifier(&attribute.name), SchemaFault::Name);
-                checker.found_if(!names.insert(&attribute.name), SchemaFault::Duplicate);
-                checker.reserved(&attribute.name);
-                checker.flags(attribute);
-                checker.values(attribute);
-                checker.attribute_type(attribute);
+            self.with_path(&attribute.name, |checker| {
+                checker.report_if(!is_identifier(&attribute.name), SchemaFault::Name);
+                checker.report_if(!names.insert(&attribute.name), SchemaFault::Duplicate);
+                checker.check_reserved(&attribute.name);
+                checker.check_flags(attribute);
+                checker.check_values(attribute);
+                checker.check_attribute_type(attribute);
             });
         }
     }
 
-    fn reserved(&mut self, name: &str) {
-        self.found_if(self.path.steps().len() == 1 && is_reserved(self.kind, name), SchemaFault::Reserved);
+    fn check_reserved(&mut self, name: &str) {
+        self.report_if(self.path.steps().len() == 1 && is_reserved(self.kind, name), SchemaFault::Reserved);
     }
 
-    fn flags(&mut self, attribute: &Attribute) {
+    fn check_flags(&mut self, attribute: &Attribute) {
         let Attribute { required, optional, computed, write_only, .. } = *attribute;
-        self.found_if(!required && !optional && !computed, SchemaFault::NoFlag);
-        self.found_if(required && optional, SchemaFault::RequiredAndOptional);
-        self.found_if(required && computed, SchemaFault::RequiredAndComputed);
-        self.found_if(write_only && computed, SchemaFault::WriteOnlyComputed);
-        self.found_if(write_only && self.within.set, SchemaFault::WriteOnlyInSet);
-        self.found_if(write_only && self.kind != SchemaKind::Resource, SchemaFault::WriteOnlyKind);
+        self.report_if(!required && !optional && !computed, SchemaFault::NoFlag);
+        self.report_if(required && optional, SchemaFault::RequiredAndOptional);
+        self.report_if(required && computed, SchemaFault::RequiredAndComputed);
+        self.report_if(write_only && computed, SchemaFault::WriteOnlyComputed);
+        self.report_if(write_only && self.within.set, SchemaFault::WriteOnlyInSet);
+        self.report_if(write_only && self.kind != SchemaKind::Resource, SchemaFault::WriteOnlyKind);
         let Some(annotations) = &attribute.annotations else { return };
-        self.found_if(annotations.keeps_state && !computed, SchemaFault::KeepsWithoutComputed);
+        self.report_if(annotations.keeps_state && !computed, SchemaFault::KeepsWithoutComputed);
         if annotations.default.is_some() {
-            self.found_if(required, SchemaFault::RequiredDefault);
-            self.found_if(write_only, SchemaFault::WriteOnlyDefault);
-            self.found_if(computed && !optional && !required, SchemaFault::ComputedOnlyDefault);
+            self.report_if(required, SchemaFault::RequiredDefault);
+            self.report_if(write_only, SchemaFault::WriteOnlyDefault);
+            self.report_if(computed && !optional && !required, SchemaFault::ComputedOnlyDefault);
         }
     }
 
-    fn values(&mut self, attribute: &Attribute) {
+    fn check_values(&mut self, attribute: &Attribute) {
         let Some(annotations) = &attribute.annotations else { return };
         let wanted = attribute.implied_type();
         if let Some(default) = &annotations.default {
-            self.found_if(default.is_null() || !default.is_wholly_known(), SchemaFault::DefaultNotKnown);
+            self.report_if(default.is_null() || !default.is_wholly_known(), SchemaFault::DefaultNotKnown);
             let found = default.ty();
             if !found.conforms_to(&wanted) {
-                self.found(SchemaFault::DefaultType { wanted: wanted.clone(), found });
+                self.report(SchemaFault::DefaultType { wanted: wanted.clone(), found });
             }
         }
         for value in &annotations.enum_values {
             let found = value.ty();
             if !std::iter::successors(Some(&wanted), |ty| ty.element()).any(|ty| found.conforms_to(ty)) {
-                self.found(SchemaFault::EnumType { wanted: wanted.clone(), found });
+                self.report(SchemaFault::EnumType { wanted: wanted.clone(), found });
             }
         }
     }
 
-    fn attribute_type(&mut self, attribute: &Attribute) {
+    fn check_attribute_type(&mut self, attribute: &Attribute) {
         match &attribute.ty {
             AttributeType::Plain(ty) => {
                 let depth = self.within.depth + ty.depth();
-                self.found_if(depth > MAX_DEPTH, SchemaFault::TooDeep(MAX_DEPTH));
-                let dynamic = dynamic_in_collection(ty) || (self.within.collection && ty.has_dynamic());
-                self.found_if(dynamic, SchemaFault::DynamicInCollection);
+                self.report_if(depth > MAX_DEPTH, SchemaFault::TooDeep(MAX_DEPTH));
+                let dynamic = has_dynamic_in_collection(ty) || (self.within.collection && ty.has_dynamic());
+                self.report_if(dynamic, SchemaFault::DynamicInCollection);
             }
             AttributeType::Nested(nested) => {
-                self.found_if(nested.nesting == Nesting::Group, SchemaFault::GroupAttribute);
-                self.inside(nested.nesting, |checker| checker.attributes(&nested.attributes, &mut BTreeSet::new()));
+                self.report_if(nested.nesting == Nesting::Group, SchemaFault::GroupAttribute);
+                self.with_nesting(nested.nesting, |checker| {
+                    checker.check_attributes(&nested.attributes, &mut BTreeSet::new())
+                });
             }
         }
     }
 
-    fn nested_block(&mut self, nested: &NestedBlock) {
+    fn check_nested_block(&mut self, nested: &NestedBlock) {
         let (min, max) = (nested.min_items, nested.max_items);
         match nested.nesting {
-            Nesting::Single => self.found_if(min > 1 || max > 1 || min > max, SchemaFault::SingleItemBounds),
-            Nesting::Group | Nesting::Map => self.found_if(min > 0 || max > 0, SchemaFault::ItemBoundsNotAllowed),
+            Nesting::Single => self.report_if(min > 1 || max > 1 || min > max, SchemaFault::SingleItemBounds),
+            Nesting::Group | Nesting::Map => self.report_if(min > 0 || max > 0, SchemaFault::ItemBoundsNotAllowed),
             Nesting::List | Nesting::Set => {
-                self.found_if(max > 0 && min > max, SchemaFault::ItemBounds { min, max });
+                self.report_if(max > 0 && min > max, SchemaFault::ItemBounds { min, max });
             }
         }
         if nested.block.computed {
             let wrong = min > 0 || nested.nesting == Nesting::Group || !all_computed(&nested.block);
-            self.found_if(wrong, SchemaFault::ComputedBlock);
+            self.report_if(wrong, SchemaFault::ComputedBlock);
         }
-        self.inside(nested.nesting, |checker| checker.block(&nested.block));
+        self.with_nesting(nested.nesting, |checker| checker.check_block(&nested.block));
     }
 }
 
@@ -237,12 +241,12 @@ fn all_computed(block: &Block) -> bool {
 }
 
 /// Whether `dynamic` is anywhere inside a list, set or map.
-fn dynamic_in_collection(ty: &Type) -> bool {
+fn has_dynamic_in_collection(ty: &Type) -> bool {
     match ty {
         Type::String | Type::Number | Type::Bool | Type::Dynamic => false,
         Type::List(element) | Type::Set(element) | Type::Map(element) => element.has_dynamic(),
-        Type::Object(object) => object.attributes.values().any(dynamic_in_collection),
-        Type::Tuple(elements) => elements.iter().any(dynamic_in_collection),
+        Type::Object(object) => object.attributes.values().any(has_dynamic_in_collection),
+        Type::Tuple(elements) => elements.iter().any(has_dynamic_in_collection),
     }
 }
 

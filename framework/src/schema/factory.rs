@@ -15,7 +15,7 @@ pub fn attribute(name: impl Into<Arc<str>>, ty: Type) -> AttributeDefinition {
     AttributeDefinition::new(name, TypeDefinition::Plain(ty))
 }
 
-macro_rules! attributes_of_a_type {
+macro_rules! attribute_factories {
     ($($(#[$doc:meta])* $function:ident($($argument:ident: $argument_type:ty),*) = $ty:expr;)*) => {
         $(
             $(#[$doc])*
@@ -35,7 +35,7 @@ pub fn integer(name: impl Into<Arc<str>>) -> AttributeDefinition {
     definition
 }
 
-attributes_of_a_type! {
+attribute_factories! {
     /// A string attribute.
     string() = Type::String;
     /// An exact decimal number attribute.

@@ -67,18 +67,18 @@ pub fn lint(provider: &str, schema: &ProviderSchema) -> Vec<SchemaAdvice> {
     {
         let Some(schema) = schema.filter(|schema| !is_empty(&schema.block)) else { continue };
         component.clone_into(&mut linter.component);
-        linter.block(&schema.block);
+        linter.lint_block(&schema.block);
     }
-    linter.components("resource", &schema.resources, |linter, schema| {
-        linter.found_if(schema.version == 0, Advice::VersionZero);
+    linter.lint_components("resource", &schema.resources, |linter, schema| {
+        linter.report_if(schema.version == 0, Advice::VersionZero);
     });
-    linter.identities(&schema.identities);
-    linter.components("data source", &schema.data_sources, |_, _| {});
-    linter.components("ephemeral resource", &schema.ephemeral_resources, |_, _| {});
-    linter.components("list resource", &schema.list_resources, |_, _| {});
-    linter.components("state store", &schema.state_stores, |_, _| {});
-    linter.components("action", &schema.actions, |_, _| {});
-    linter.functions(&schema.functions);
+    linter.lint_identities(&schema.identities);
+    linter.lint_components("data source", &schema.data_sources, |_, _| {});
+    linter.lint_components("ephemeral resource", &schema.ephemeral_resources, |_, _| {});
+    linter.lint_components("list resource", &schema.list_resources, |_, _| {});
+    linter.lint_components("state store", &schema.state_stores, |_, _| {});
+    linter.lint_components("action", &schema.actions, |_, _| {});
+    linter.lint_functions(&schema.functions);
     linter.found
 }
 
@@ -94,7 +94,7 @@ struct Linter<'p> {
 }
 
 impl Linter<'_> {
-    fn found_if(&mut self, wrong: bool, advice: Advice) {
+    fn report_if(&mut self, wrong: bool, advice: Advice) {
         if wrong {
             let (component, path) = (self.component.clone(), self.path.clone());
             self.found.push(SchemaAdvice { component, path, advice });
@@ -102,66 +102,66 @@ impl Linter<'_> {
     }
 
     /// Checks `name` and runs `look` at its path.
-    fn at(&mut self, name: &Arc<str>, look: impl FnOnce(&mut Self)) {
+    fn with_name(&mut self, name: &Arc<str>, look: impl FnOnce(&mut Self)) {
         self.path.push(PathStep::Attribute(Arc::clone(name)));
-        self.found_if(is_untidy(name), Advice::UntidyName);
+        self.report_if(has_stray_underscores(name), Advice::UntidyName);
         look(self);
         self.path.pop();
     }
 
-    fn components(&mut self, kind: &str, components: &BTreeMap<Arc<str>, Schema>, more: fn(&mut Self, &Schema)) {
+    fn lint_components(&mut self, kind: &str, components: &BTreeMap<Arc<str>, Schema>, more: fn(&mut Self, &Schema)) {
         for (name, schema) in components {
             self.component = format!("{kind} {name}");
             let own = name.strip_prefix(self.provider).is_some_and(|rest| rest.starts_with('_'));
-            self.found_if(!own, Advice::ForeignName { provider: self.provider.to_owned() });
-            self.found_if(is_untidy(name), Advice::UntidyName);
+            self.report_if(!own, Advice::ForeignName { provider: self.provider.to_owned() });
+            self.report_if(has_stray_underscores(name), Advice::UntidyName);
             more(self, schema);
-            self.block(&schema.block);
+            self.lint_block(&schema.block);
         }
     }
 
-    fn identities(&mut self, identities: &BTreeMap<Arc<str>, IdentitySchema>) {
+    fn lint_identities(&mut self, identities: &BTreeMap<Arc<str>, IdentitySchema>) {
         for (name, schema) in identities {
             self.component = format!("identity of resource {name}");
             for attribute in &schema.attributes {
-                self.at(&attribute.name, |linter| linter.described(&attribute.description));
+                self.with_name(&attribute.name, |linter| linter.lint_description(&attribute.description));
             }
         }
     }
 
-    fn functions(&mut self, functions: &BTreeMap<Arc<str>, FunctionSignature>) {
+    fn lint_functions(&mut self, functions: &BTreeMap<Arc<str>, FunctionSignature>) {
         for (name, signature) in functions {
             self.component = format!("function {name}");
-            self.found_if(is_untidy(name), Advice::UntidyName);
-            self.found_if(is_blank(&signature.summary), Advice::NoSummary);
-            self.described(&signature.description.text);
+            self.report_if(has_stray_underscores(name), Advice::UntidyName);
+            self.report_if(is_blank(&signature.summary), Advice::NoSummary);
+            self.lint_description(&signature.description.text);
             for parameter in signature.parameters.iter().chain(&signature.variadic) {
-                self.at(&parameter.name, |linter| linter.described(&parameter.description.text));
+                self.with_name(&parameter.name, |linter| linter.lint_description(&parameter.description.text));
             }
         }
     }
 
-    fn block(&mut self, block: &Block) {
-        self.described(&block.description.text);
-        self.attributes(&block.attributes);
+    fn lint_block(&mut self, block: &Block) {
+        self.lint_description(&block.description.text);
+        self.lint_attributes(&block.attributes);
         for nested in &block.blocks {
-            self.at(&nested.name, |linter| linter.block(&nested.block));
+            self.with_name(&nested.name, |linter| linter.lint_block(&nested.block));
         }
     }
 
-    fn attributes(&mut self, attributes: &[Attribute]) {
+    fn lint_attributes(&mut self, attributes: &[Attribute]) {
         for attribute in attributes {
-            self.at(&attribute.name, |linter| {
-                linter.described(&attribute.description.text);
+            self.with_name(&attribute.name, |linter| {
+                linter.lint_description(&attribute.description.text);
                 if let AttributeType::Nested(nested) = &attribute.ty {
-                    linter.attributes(&nested.attributes);
+                    linter.lint_attributes(&nested.attributes);
                 }
             });
         }
     }
 
-    fn described(&mut self, text: &str) {
-        self.found_if(is_blank(text), Advice::NoDescription);
+    fn lint_description(&mut self, text: &str) {
+        self.report_if(is_blank(text), Advice::NoDescription);
     }
 }
 
@@ -169,6 +169,6 @@ fn is_blank(text: &str) -> bool {
     text.trim().is_empty()
 }
 
-fn is_untidy(name: &str) -> bool {
+fn has_stray_underscores(name: &str) -> bool {
     name.starts_with('_') || name.ends_with('_') || name.contains("__")
 }

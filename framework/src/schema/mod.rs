@@ -25,20 +25,20 @@
 
 mod check;
 mod definition;
+mod error;
 mod factory;
-mod fault;
 mod lint;
 mod options;
 mod value;
 
 pub use check::{SchemaKind, check, check_identity, is_reserved};
 pub use definition::{AttributeDefinition, BlockDefinition, NestedBlockDefinition, SchemaDefinition, TypeDefinition};
+pub use error::{SchemaFault, SchemaProblem};
 pub use factory::{
     attribute, bool, data_source, dynamic, group_block, identity, integer, list, list_block, map, map_block,
     nested_list, nested_map, nested_set, nested_single, number, object, provider, resource, set, set_block,
     single_block, string, tuple,
 };
-pub use fault::{SchemaFault, SchemaProblem};
 pub use lint::{Advice, SchemaAdvice, lint};
 pub(crate) use options::{Usage, check_options};
 pub use value::check_value;

@@ -14,7 +14,7 @@ pub(crate) enum Usage {
 }
 
 #[derive(Clone, Copy)]
-struct Place {
+struct FieldContext {
     usage: Usage,
     is_root_field: bool,
     in_set: bool,
@@ -24,18 +24,20 @@ struct Place {
 
 /// Checks rules that include their schema. The error lists every problem with its path.
 pub(crate) fn check_options(usage: Usage, rules: &FieldRules) -> Result<(), String> {
-    let place = Place { usage, is_root_field: true, in_set: false, in_plain_type: false, is_write_only: false };
+    let place = FieldContext { usage, is_root_field: true, in_set: false, in_plain_type: false, is_write_only: false };
     let mut problems = rules.problems.clone();
     // A script decides its replacements itself, also for write-only values.
     for (name, field) in rules.fields.iter().filter(|_| rules.kind == Kind::Model) {
-        collect(field, place, &Path::root().attribute(name.clone()), &mut problems);
+        collect_problems(field, place, &Path::root().attribute(name.clone()), &mut problems);
     }
     if problems.is_empty() { Ok(()) } else { Err(problems.join("; ")) }
 }
 
-fn collect(rules: &FieldRules, mut place: Place, path: &Path, problems: &mut Vec<String>) {
+fn collect_problems(rules: &FieldRules, mut place: FieldContext, path: &Path, problems: &mut Vec<String>) {
     place.is_write_only |= rules.schema.is_write_only;
-    problems.extend(rules.problems.iter().cloned().chain(problem(rules, place)).map(|text| format!("{path}: {text}")));
+    problems.extend(
+        rules.problems.iter().cloned().chain(option_problem(rules, place)).map(|text| format!("{path}: {text}")),
+    );
     // The provider sets a read-only value as a whole.
     if rules.schema.is_read_only && !rules.schema.is_nested {
         return;
@@ -44,14 +46,14 @@ fn collect(rules: &FieldRules, mut place: Place, path: &Path, problems: &mut Vec
     place.in_set |= rules.schema.is_set;
     place.in_plain_type |= !rules.schema.is_nested;
     for (name, field) in &rules.fields {
-        collect(field, place, &path.clone().attribute(name.clone()), problems);
+        collect_problems(field, place, &path.clone().attribute(name.clone()), problems);
     }
     if let Some(element) = &rules.element {
-        collect(element, place, path, problems);
+        collect_problems(element, place, path, problems);
     }
 }
 
-fn problem(rules: &FieldRules, place: Place) -> Option<String> {
+fn option_problem(rules: &FieldRules, place: FieldContext) -> Option<String> {
     if let Some(option) = rules.schema_option.filter(|_| place.in_plain_type) {
         return Some(format!(
             "`{option}` cannot work in a plain object, which is a model with `nested = \"object\"`, in a tuple or in a \
@@ -75,7 +77,7 @@ fn problem(rules: &FieldRules, place: Place) -> Option<String> {
     Some(problem.to_owned())
 }
 
-fn timeouts_problem(rules: &FieldRules, place: Place) -> Option<String> {
+fn timeouts_problem(rules: &FieldRules, place: FieldContext) -> Option<String> {
     let operations: &[&str] = match place.usage {
         Usage::Resource if place.is_root_field => &["create", "read", "update", "delete"],
         Usage::DataSource if place.is_root_field => &["read"],

@@ -52,7 +52,7 @@ struct Disk {
     part: Rule,
 }
 
-fn by_functions() -> Schema {
+fn schema_from_factories() -> Schema {
     let port = || integer("port").required();
     resource([
         string("id").computed().keep().markdown("Its id."),
@@ -75,7 +75,7 @@ fn by_functions() -> Schema {
     .build()
 }
 
-fn by_definitions() -> Schema {
+fn schema_from_definitions() -> Schema {
     let plain = |name: &str, ty: Type| AttributeDefinition::new(name, TypeDefinition::Plain(ty));
     let markdown =
         |text: &str| denobridge_core::schema::Description { text: text.to_owned(), kind: DescriptionKind::Markdown };
@@ -132,8 +132,8 @@ fn by_definitions() -> Schema {
 #[test]
 fn all_definition_styles_are_equivalent() {
     let schema = Server::schema(0);
-    assert_eq!(schema, by_functions());
-    assert_eq!(schema, by_definitions());
+    assert_eq!(schema, schema_from_factories());
+    assert_eq!(schema, schema_from_definitions());
     assert_eq!(check("resource server", SchemaKind::Resource, &schema), []);
 }
 

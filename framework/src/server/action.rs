@@ -26,28 +26,28 @@ pub(super) async fn validate(
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
         Ok::<_, Diagnostic>(
-            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+            server.validate_config(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
         )
     };
     ValidateActionConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
 }
 
 pub(super) async fn plan(server: &Server, call: &Call, request: PlanActionRequest) -> PlanActionResponse {
-    match planned(server, call, request).await {
+    match try_plan(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => PlanActionResponse { diagnostics, deferred: None },
     }
 }
 
-async fn planned(server: &Server, call: &Call, request: PlanActionRequest) -> Result<PlanActionResponse, Diagnostics> {
+async fn try_plan(server: &Server, call: &Call, request: PlanActionRequest) -> Result<PlanActionResponse, Diagnostics> {
     let type_name = &request.type_name;
     let entry = server.find(&server.catalog().actions, KIND, type_name)?;
     let config = entry.config(&request.config, type_name)?;
     let client = request.client_capabilities;
-    if let Some(deferred) = server.deferred(client) {
+    if let Some(deferred) = server.deferral(client) {
         return Ok(PlanActionResponse { deferred: Some(deferred), ..Default::default() });
     }
-    server.ready(type_name, entry.capability.as_ref())?;
+    server.ensure_configured(type_name, entry.capability.as_ref())?;
     let operation = HandlerLabel { verb: "plan", component: type_name };
     let secrets = Secrets::of(&entry.schema.block, &config);
     let context = |call| server.context(call, type_name).with_capabilities(client);
@@ -65,12 +65,12 @@ async fn planned(server: &Server, call: &Call, request: PlanActionRequest) -> Re
 }
 
 pub(super) async fn invoke(server: &Server, call: &Call, request: InvokeActionRequest) -> InvokeActionResponse {
-    let events = invoked(server, call, request)
+    let events = try_invoke(server, call, request)
         .unwrap_or_else(|diagnostic| stream::iter([InvokeActionEvent::Completed(diagnostic.into())]).boxed());
     InvokeActionResponse { events }
 }
 
-fn invoked(
+fn try_invoke(
     server: &Server,
     call: &Call,
     request: InvokeActionRequest,
@@ -78,7 +78,7 @@ fn invoked(
     let InvokeActionRequest { type_name, config, client_capabilities } = request;
     let entry = server.find(&server.catalog().actions, KIND, &type_name)?;
     let config = entry.config(&config, &type_name)?;
-    server.ready(&type_name, entry.capability.as_ref())?;
+    server.ensure_configured(&type_name, entry.capability.as_ref())?;
     let secrets = Secrets::of(&entry.schema.block, &config);
     let context = server.context(call.clone(), &type_name).with_capabilities(client_capabilities);
     let context = context.with_capability(entry.capability.clone());
@@ -100,7 +100,7 @@ fn invoked(
         let message = progress.recv().await?;
         Some((message, progress))
     }));
-    let progress = progress.map(move |text| InvokeActionEvent::Progress(teller.secrets_of_text(&text, &told)));
+    let progress = progress.map(move |text| InvokeActionEvent::Progress(teller.redact(&text, &told)));
     // Polling the stream drives the handler, so dropping the stream cancels it. The progress channel closes when the
     // handler finishes, so the result follows all progress events.
     let (done, result) = futures::channel::oneshot::channel();

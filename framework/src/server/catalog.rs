@@ -11,12 +11,12 @@ use denobridge_core::schema::{FunctionSignature, IdentitySchema, ProviderSchema,
 use denobridge_core::{Diagnostic, Diagnostics, DynamicValue};
 
 use super::signature;
-use crate::composite::{Broken, taken_apart};
+use crate::composite::{ExpansionFailure, expand_composites};
 use crate::erased::{
     ErasedAction, ErasedCapability, ErasedDataSource, ErasedEphemeralResource, ErasedFunction, ErasedListResource,
     ErasedResource, ErasedStateStore, MoveSource, StateUpgrades,
 };
-use crate::guard::message_of;
+use crate::guard::panic_message;
 use crate::hub::{Component, ComponentKind, Registration};
 use crate::model::{FieldRules, Kind};
 use crate::plan::{Rules, with_defaults};
@@ -40,7 +40,7 @@ impl<C: ?Sized> Entry<C> {
 }
 
 /// A managed resource with its cached metadata.
-pub(crate) struct Registered {
+pub(crate) struct ResourceEntry {
     pub resource: Arc<dyn ErasedResource>,
     pub schema: Schema,
     pub ty: Type,
@@ -76,7 +76,7 @@ pub(crate) struct Catalog {
     pub server_capabilities: ServerCapabilities,
     /// Warnings about skipped components.
     pub diagnostics: Diagnostics,
-    pub resources: ByName<Registered>,
+    pub resources: ByName<ResourceEntry>,
     pub data_sources: ByName<Entry<dyn ErasedDataSource>>,
     pub functions: ByName<Function>,
     pub ephemeral_resources: ByName<Entry<dyn ErasedEphemeralResource>>,
@@ -88,7 +88,7 @@ pub(crate) struct Catalog {
 
 /// The immutable inputs from the builder.
 #[derive(Clone)]
-pub(crate) struct Parts {
+pub(crate) struct CatalogInputs {
     pub name: String,
     pub config_schema: Schema,
     pub config_model: Option<ConfigModel>,
@@ -103,19 +103,20 @@ enum Fault {
 }
 
 /// Builds the catalog. Invalid builder components are errors. Invalid hub components are skipped with a warning.
-pub(crate) fn assemble(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
-    let (components, broken) = taken_apart(&parts.components);
-    if let Some(Broken { component, reason }) = broken.into_iter().next() {
+pub(crate) fn assemble(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
+    let (components, broken) = expand_composites(&parts.components);
+    if let Some(ExpansionFailure { component, reason }) = broken.into_iter().next() {
         return Err(BuildError::Component { provider: parts.name.clone(), component, reason });
     }
-    let (hub, broken) = taken_apart(hub);
-    let mut catalog = assemble_parts(&Parts { components, ..parts.clone() }, &hub)?;
-    let left_out = broken.into_iter().map(|broken| left_out(&broken.component, &Fault::Other(broken.reason)));
+    let (hub, broken) = expand_composites(hub);
+    let mut catalog = assemble_expanded(&CatalogInputs { components, ..parts.clone() }, &hub)?;
+    let left_out =
+        broken.into_iter().map(|broken| skipped_component_warning(&broken.component, &Fault::Other(broken.reason)));
     catalog.diagnostics.extend(left_out);
     Ok(catalog)
 }
 
-fn assemble_parts(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
+fn assemble_expanded(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
     let mut catalog = Catalog::default();
     let mut schema = ProviderSchema {
         provider: merged_settings(parts, hub)?,
@@ -134,7 +135,7 @@ fn assemble_parts(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Cat
             let (provider, capability) = (parts.name.clone(), capability.to_string());
             return Err(BuildError::UnknownCapability { provider, component, capability });
         }
-        if catalog.has(kind, name) {
+        if catalog.contains(kind, name) {
             return Err(BuildError::Duplicate {
                 provider: parts.name.clone(),
                 kind: kind.name(),
@@ -147,11 +148,11 @@ fn assemble_parts(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Cat
             Ok(Ok(())) => continue,
             Ok(Err(fault)) => fault,
             Err(panic) => {
-                Fault::Other(format!("the component panicked while declaring its schema: {}", message_of(&*panic)))
+                Fault::Other(format!("the component panicked while declaring its schema: {}", panic_message(&*panic)))
             }
         };
         match fault {
-            fault if from_hub => catalog.diagnostics.push(left_out(&component, &fault)),
+            fault if from_hub => catalog.diagnostics.push(skipped_component_warning(&component, &fault)),
             Fault::Schema(found) => problems.extend(found),
             Fault::Other(reason) => {
                 return Err(BuildError::Component { provider: parts.name.clone(), component, reason });
@@ -176,7 +177,7 @@ fn assemble_parts(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Cat
     Ok(catalog)
 }
 
-fn left_out(component: &str, fault: &Fault) -> Diagnostic {
+fn skipped_component_warning(component: &str, fault: &Fault) -> Diagnostic {
     let reason = match fault {
         Fault::Schema(problems) => problems.iter().map(|problem| format!("\n  - {problem}")).collect(),
         Fault::Other(reason) => format!(" {reason}"),
@@ -191,7 +192,7 @@ fn left_out(component: &str, fault: &Fault) -> Diagnostic {
 }
 
 fn capabilities<'p>(
-    parts: &'p Parts,
+    parts: &'p CatalogInputs,
     hub: &'p [(Arc<str>, Registration)],
 ) -> impl Iterator<Item = (&'p Arc<str>, &'p Arc<dyn ErasedCapability>)> {
     parts.components.iter().chain(hub).filter_map(|(name, registration)| match &registration.component {
@@ -201,7 +202,7 @@ fn capabilities<'p>(
 }
 
 /// The provider's configuration with the settings of every capability.
-fn merged_settings(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Schema, BuildError> {
+fn merged_settings(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Schema, BuildError> {
     let mut merged = parts.config_schema.clone();
     let mut owners: BTreeMap<Arc<str>, String> = BTreeMap::new();
     let own = merged.block.attributes.iter().map(|attribute| &attribute.name);
@@ -210,7 +211,7 @@ fn merged_settings(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Sc
     }
     for (capability, component) in capabilities(parts, hub) {
         let settings = catch_unwind(AssertUnwindSafe(|| component.settings())).map_err(|panic| {
-            let reason = format!("the component panicked while declaring its schema: {}", message_of(&*panic));
+            let reason = format!("the component panicked while declaring its schema: {}", panic_message(&*panic));
             BuildError::Component {
                 provider: parts.name.clone(),
                 component: format!("capability {capability}"),
@@ -232,7 +233,11 @@ fn merged_settings(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Sc
 }
 
 /// The rules for the provider's own settings and those of every capability.
-fn settings_rules(parts: &Parts, hub: &[(Arc<str>, Registration)], schema: &Schema) -> Result<FieldRules, BuildError> {
+fn settings_rules(
+    parts: &CatalogInputs,
+    hub: &[(Arc<str>, Registration)],
+    schema: &Schema,
+) -> Result<FieldRules, BuildError> {
     let mut rules = FieldRules::default();
     let own = parts.config_model.iter().map(|model| model.rules.clone());
     for model in own.chain(capabilities(parts, hub).map(|(_, capability)| capability.field_rules())) {
@@ -252,7 +257,7 @@ fn settings_rules(parts: &Parts, hub: &[(Arc<str>, Registration)], schema: &Sche
 }
 
 impl Catalog {
-    fn has(&self, kind: ComponentKind, name: &str) -> bool {
+    fn contains(&self, kind: ComponentKind, name: &str) -> bool {
         match kind {
             ComponentKind::Resource => self.resources.contains_key(name),
             ComponentKind::DataSource => self.data_sources.contains_key(name),
@@ -317,7 +322,7 @@ impl Catalog {
     }
 
     /// Checks that each list resource has a managed resource with an identity.
-    fn check_lists(&mut self, parts: &Parts, served: &mut ProviderSchema) -> Result<(), BuildError> {
+    fn check_lists(&mut self, parts: &CatalogInputs, served: &mut ProviderSchema) -> Result<(), BuildError> {
         let without = |name: &&Arc<str>| self.resources.get(*name).is_none_or(|entry| entry.identity.is_none());
         let wrong: Vec<Arc<str>> = self.list_resources.keys().filter(without).cloned().collect();
         for name in wrong {
@@ -331,13 +336,13 @@ impl Catalog {
             }
             self.list_resources.remove(&name);
             served.list_resources.remove(&name);
-            self.diagnostics.push(left_out(&component, &Fault::Other(reason)));
+            self.diagnostics.push(skipped_component_warning(&component, &Fault::Other(reason)));
         }
         Ok(())
     }
 
     /// The missing settings of each capability in an unconfigured provider.
-    pub fn all_missing(&self) -> BTreeMap<Arc<str>, Vec<Arc<str>>> {
+    pub fn missing_settings(&self) -> BTreeMap<Arc<str>, Vec<Arc<str>>> {
         let nothing = empty_block(&self.schema.provider.block);
         let missing = |(name, capability): (&Arc<str>, &Arc<dyn ErasedCapability>)| {
             (
@@ -370,7 +375,7 @@ fn resource_entry(
     label: &str,
     resource: &Arc<dyn ErasedResource>,
     registration: &Registration,
-) -> Result<Registered, Fault> {
+) -> Result<ResourceEntry, Fault> {
     let schema = resource.schema();
     let mut problems = check(label, SchemaKind::Resource, &schema);
     problems.extend(resource.schema_problems(label, &schema));
@@ -382,12 +387,12 @@ fn resource_entry(
         return Err(Fault::Schema(problems));
     }
     let upgrades = resource.state_upgrades();
-    if let Some(gap) = upgrades.gap(schema.version) {
+    if let Some(gap) = upgrades.missing_version(schema.version) {
         return Err(Fault::Other(format!("missing state upgrade step from schema version {gap}")));
     }
     let rules = Rules::with_fields(&schema.block, resource.plan_modifiers(), resource.field_rules());
     check_options(Usage::Resource, &rules.fields).map_err(Fault::Other)?;
-    Ok(Registered {
+    Ok(ResourceEntry {
         resource: Arc::clone(resource),
         rules,
         ty: schema.implied_type(),

@@ -24,20 +24,20 @@ pub(super) async fn validate(
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
         Ok::<_, Diagnostic>(
-            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+            server.validate_config(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
         )
     };
     ValidateDataResourceConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
 }
 
 pub(super) async fn read(server: &Server, call: &Call, request: ReadDataSourceRequest) -> ReadDataSourceResponse {
-    match found(server, call, request).await {
+    match try_read(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => ReadDataSourceResponse { diagnostics, ..Default::default() },
     }
 }
 
-async fn found(
+async fn try_read(
     server: &Server,
     call: &Call,
     request: ReadDataSourceRequest,
@@ -46,11 +46,11 @@ async fn found(
     let entry = server.find(&server.catalog().data_sources, KIND, type_name)?;
     let config = entry.config(&request.config, type_name)?;
     let (block, client) = (&entry.schema.block, request.client_capabilities);
-    if let Some(deferred) = server.deferred(client) {
+    if let Some(deferred) = server.deferral(client) {
         let state = DynamicValue::from(Value::unknown(entry.ty.clone()));
         return Ok(ReadDataSourceResponse { state, deferred: Some(deferred), ..Default::default() });
     }
-    server.ready(type_name, entry.capability.as_ref())?;
+    server.ensure_configured(type_name, entry.capability.as_ref())?;
     let meta = server.meta(&request.provider_meta)?;
     let operation = HandlerLabel { verb: "read", component: type_name };
     let mut secrets = Secrets::of(block, &config);
@@ -60,7 +60,7 @@ async fn found(
     };
     let limit = timeouts::limit(&entry.rules, &config, "read");
     let handler = |call| async { entry.component.read(&context(call), config.clone()).await };
-    let read = server.run_within(limit, call, operation, &secrets, handler).await;
+    let read = server.run_with_timeout(limit, call, operation, &secrets, handler).await;
     let read = read.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
     let mut diagnostics = read.diagnostics;
     diagnostics.extend(forbidden_deferral(operation, client, read.deferred));

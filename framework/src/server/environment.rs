@@ -6,18 +6,18 @@ use denobridge_core::cty::{Path, Type, Value, convert};
 use denobridge_core::{Diagnostic, Diagnostics};
 
 use crate::model::{Environment, FieldRules};
-use crate::plan::parts::map_parts;
+use crate::plan::traversal::map_parts;
 
 /// Makes the omitted settings unknown. Validation may run where the variables are not set.
-pub(super) fn as_unknown(rules: &FieldRules, config: &Value) -> Value {
-    fill(rules, config, &mut Path::root(), &mut |_, null, _| Value::unknown(null.ty()))
+pub(super) fn mark_omitted_unknown(rules: &FieldRules, config: &Value) -> Value {
+    fill_omitted(rules, config, &mut Path::root(), &mut |_, null, _| Value::unknown(null.ty()))
 }
 
 /// Sets each omitted setting from the first of its variables that is not empty.
 pub(super) fn resolve(rules: &FieldRules, config: &Value) -> Result<Value, Diagnostics> {
     let mut errors = Diagnostics::new();
-    let resolved = fill(rules, config, &mut Path::root(), &mut |environment, null, path| {
-        read(environment, null, path).unwrap_or_else(|error| {
+    let resolved = fill_omitted(rules, config, &mut Path::root(), &mut |environment, null, path| {
+        read_setting(environment, null, path).unwrap_or_else(|error| {
             errors.push(error.at(path.clone()));
             null.clone()
         })
@@ -28,7 +28,7 @@ pub(super) fn resolve(rules: &FieldRules, config: &Value) -> Result<Value, Diagn
 /// Names the variable in each diagnostic about a value from the environment.
 pub(super) fn with_sources(rules: &FieldRules, config: &Value, diagnostics: Diagnostics) -> Diagnostics {
     let mut diagnostics: Vec<Diagnostic> = diagnostics.into_iter().collect();
-    fill(rules, config, &mut Path::root(), &mut |environment, null, path| {
+    fill_omitted(rules, config, &mut Path::root(), &mut |environment, null, path| {
         if let Some((name, _)) = first_variable(environment) {
             for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.attribute == *path) {
                 diagnostic.detail.push_str(&format!(" The value is from the environment variable {name}."));
@@ -44,7 +44,7 @@ fn first_variable(environment: &Environment) -> Option<(&str, OsString)> {
     values.find(|(_, value)| !value.is_empty())
 }
 
-fn read(environment: &Environment, null: &Value, path: &Path) -> Result<Value, Diagnostic> {
+fn read_setting(environment: &Environment, null: &Value, path: &Path) -> Result<Value, Diagnostic> {
     match first_variable(environment) {
         Some((name, value)) => {
             let converted = value.to_str().and_then(|text| convert::convert(&Value::string(text), &null.ty()).ok());
@@ -63,7 +63,7 @@ fn read(environment: &Environment, null: &Value, path: &Path) -> Result<Value, D
     }
 }
 
-fn fill(
+fn fill_omitted(
     rules: &FieldRules,
     value: &Value,
     path: &mut Path,
@@ -74,7 +74,7 @@ fn fill(
         _ if !rules.contains.environment => value.clone(),
         _ => map_parts(value, |step, part| {
             path.push(step.clone());
-            let filled = fill(rules.child(step), part, path, fallback);
+            let filled = fill_omitted(rules.child(step), part, path, fallback);
             path.pop();
             filled
         }),

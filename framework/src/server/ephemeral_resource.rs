@@ -27,7 +27,7 @@ pub(super) async fn validate(
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
         Ok::<_, Diagnostic>(
-            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+            server.validate_config(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
         )
     };
     ValidateEphemeralResourceConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
@@ -38,13 +38,13 @@ pub(super) async fn open(
     call: &Call,
     request: OpenEphemeralResourceRequest,
 ) -> OpenEphemeralResourceResponse {
-    match opened(server, call, request).await {
+    match try_open(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => OpenEphemeralResourceResponse { diagnostics, ..Default::default() },
     }
 }
 
-async fn opened(
+async fn try_open(
     server: &Server,
     call: &Call,
     request: OpenEphemeralResourceRequest,
@@ -53,11 +53,11 @@ async fn opened(
     let entry = server.find(&server.catalog().ephemeral_resources, KIND, type_name)?;
     let config = entry.config(&request.config, type_name)?;
     let (block, client) = (&entry.schema.block, request.client_capabilities);
-    if let Some(deferred) = server.deferred(client) {
+    if let Some(deferred) = server.deferral(client) {
         let result = DynamicValue::from(Value::unknown(entry.ty.clone()));
         return Ok(OpenEphemeralResourceResponse { result, deferred: Some(deferred), ..Default::default() });
     }
-    server.ready(type_name, entry.capability.as_ref())?;
+    server.ensure_configured(type_name, entry.capability.as_ref())?;
     let operation = HandlerLabel { verb: "open", component: type_name };
     let mut secrets = Secrets::of(block, &config);
     let mut private = PrivateData::default();
@@ -104,13 +104,13 @@ pub(super) async fn renew(
 ) -> RenewEphemeralResourceResponse {
     // Always return the private state, because closing requires it.
     let before = request.private.clone();
-    match renewed(server, call, request).await {
+    match try_renew(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => RenewEphemeralResourceResponse { diagnostics, renew_at: None, private: before },
     }
 }
 
-async fn renewed(
+async fn try_renew(
     server: &Server,
     call: &Call,
     request: RenewEphemeralResourceRequest,

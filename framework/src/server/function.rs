@@ -11,20 +11,20 @@ use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
 pub(super) async fn call(server: &Server, call: &Call, request: CallFunctionRequest) -> CallFunctionResponse {
-    match called(server, call, request).await {
+    match try_call(server, call, request).await {
         Ok(result) => CallFunctionResponse { result, error: None },
         Err(mut error) => {
-            error.text = server.secrets_of_text(&error.text, &Secrets::default());
+            error.text = server.redact(&error.text, &Secrets::default());
             CallFunctionResponse { result: DynamicValue::Absent, error: Some(error) }
         }
     }
 }
 
-async fn called(server: &Server, call: &Call, request: CallFunctionRequest) -> Result<DynamicValue, FunctionError> {
+async fn try_call(server: &Server, call: &Call, request: CallFunctionRequest) -> Result<DynamicValue, FunctionError> {
     let name = &request.name;
-    let entry = server.find(&server.catalog().functions, "function", name).map_err(about_no_argument)?;
+    let entry = server.find(&server.catalog().functions, "function", name).map_err(to_function_error)?;
     let signature = &entry.signature;
-    let arguments = arguments(name, signature, &request.arguments)?;
+    let arguments = decode_arguments(name, signature, &request.arguments)?;
     // Like Terraform, return unknown if a parameter receives an unknown value that it does not allow.
     let parameters = parameters(signature, arguments.len());
     if parameters.zip(&arguments).any(|(parameter, argument)| !parameter.allow_unknown && !argument.is_wholly_known()) {
@@ -33,20 +33,24 @@ async fn called(server: &Server, call: &Call, request: CallFunctionRequest) -> R
     let operation = HandlerLabel { verb: "call", component: name };
     let context = |call| server.context(call, name).with_capability(entry.capability.clone());
     let handler = |call| async { entry.function.call(&context(call), arguments).await };
-    let result = server.run(call, operation, &Secrets::default(), handler).await.map_err(about_no_argument)??;
+    let result = server.run(call, operation, &Secrets::default(), handler).await.map_err(to_function_error)??;
     if !result.ty().conforms_to(&signature.returns) {
         let text = format!(
             "The function returned a value of type {}, but its declared return type is {}.",
             result.ty(),
             signature.returns
         );
-        return Err(about_no_argument(operation.error(text)));
+        return Err(to_function_error(operation.error(text)));
     }
     Ok(result.into())
 }
 
 /// Decodes and validates the arguments.
-fn arguments(name: &str, signature: &FunctionSignature, given: &[DynamicValue]) -> Result<Vec<Value>, FunctionError> {
+fn decode_arguments(
+    name: &str,
+    signature: &FunctionSignature,
+    given: &[DynamicValue],
+) -> Result<Vec<Value>, FunctionError> {
     let wanted = signature.parameters.len();
     if given.len() < wanted || (given.len() > wanted && signature.variadic.is_none()) {
         let at_least = if signature.variadic.is_some() { "at least " } else { "" };
@@ -78,7 +82,7 @@ fn parameters(signature: &FunctionSignature, count: usize) -> impl Iterator<Item
     signature.parameters.iter().chain(signature.variadic.iter().cycle()).take(count)
 }
 
-fn about_no_argument(diagnostic: Diagnostic) -> FunctionError {
+fn to_function_error(diagnostic: Diagnostic) -> FunctionError {
     let text = format!("{}: {}", diagnostic.summary, diagnostic.detail);
     FunctionError { text, argument: None }
 }

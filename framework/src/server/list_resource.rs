@@ -10,7 +10,7 @@ use futures::stream::{self, BoxStream, StreamExt};
 use tokio::sync::mpsc;
 
 use super::{Server, decode};
-use crate::erased::{Found, ListQuery, Listed};
+use crate::erased::{ListQuery, ListSink, Listed};
 use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
@@ -36,24 +36,24 @@ pub(super) async fn validate(
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
         Ok::<_, Diagnostic>(
-            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+            server.validate_config(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
         )
     };
     ValidateListResourceConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
 }
 
 pub(super) async fn list(server: &Server, call: &Call, request: ListResourceRequest) -> ListResourceResponse {
-    let events =
-        listed(server, call, request).unwrap_or_else(|diagnostic| stream::iter([about(diagnostic.into())]).boxed());
+    let events = try_list(server, call, request)
+        .unwrap_or_else(|diagnostic| stream::iter([diagnostics_event(diagnostic.into())]).boxed());
     ListResourceResponse { events }
 }
 
 /// An event with diagnostics for the whole query.
-fn about(diagnostics: Diagnostics) -> ListResourceEvent {
+fn diagnostics_event(diagnostics: Diagnostics) -> ListResourceEvent {
     ListResourceEvent { diagnostics, ..ListResourceEvent::default() }
 }
 
-fn listed(
+fn try_list(
     server: &Server,
     call: &Call,
     request: ListResourceRequest,
@@ -61,7 +61,7 @@ fn listed(
     let ListResourceRequest { type_name, config, include_resource_object: include_object, limit } = request;
     let entry = server.find(&server.catalog().list_resources, KIND, &type_name)?;
     let config = entry.config(&config, &type_name)?;
-    server.ready(&type_name, entry.capability.as_ref())?;
+    server.ensure_configured(&type_name, entry.capability.as_ref())?;
     let secrets = Secrets::of(&entry.schema.block, &config);
     let context = server.context(call.clone(), &type_name).with_capability(entry.capability.clone());
     let component = Arc::clone(&entry.component);
@@ -70,7 +70,7 @@ fn listed(
     let (worker, checker, call, searched) = (server.clone(), server.clone(), call.clone(), Arc::clone(&type_name));
     let work = async move {
         let operation = HandlerLabel { verb: "list", component: &searched };
-        let found = Found(sender);
+        let found = ListSink(sender);
         let query = ListQuery { config, include_object, limit };
         let handler = |call| async {
             let context = context.with_call(call);
@@ -87,7 +87,7 @@ fn listed(
         let listed: Listed = finds.recv().await?;
         Some((listed, (finds, taken + 1)))
     }));
-    let finds = finds.map(move |listed| event(&checker, &type_name, listed, include_object));
+    let finds = finds.map(move |listed| result_event(&checker, &type_name, listed, include_object));
     let (done, result) = futures::channel::oneshot::channel();
     let work = stream::once(async move {
         let _ = done.send(work.await);
@@ -96,12 +96,12 @@ fn listed(
     let found = stream::select(work, finds.map(Some)).filter_map(std::future::ready);
     let end = stream::once(async move { result.await.unwrap_or_default() })
         .filter(|diagnostics: &Diagnostics| std::future::ready(!diagnostics.is_empty()))
-        .map(about);
+        .map(diagnostics_event);
     Ok(found.chain(end).boxed())
 }
 
 /// Validates a result and converts it to an event.
-fn event(server: &Server, type_name: &Arc<str>, listed: Listed, include_object: bool) -> ListResourceEvent {
+fn result_event(server: &Server, type_name: &Arc<str>, listed: Listed, include_object: bool) -> ListResourceEvent {
     let operation = HandlerLabel { verb: "list", component: type_name };
     let Ok(resource) = server.resource(type_name) else { return ListResourceEvent::default() };
     let Listed { identity, display_name, object, mut diagnostics } = listed;

@@ -30,23 +30,23 @@ use tokio_util::sync::CancellationToken;
 
 use crate::context::Context;
 use crate::discovery::Discovery;
-use crate::guard::{HandlerLabel, guarded};
+use crate::guard::{HandlerLabel, run_guarded};
 use crate::hub::Hub;
-use crate::instances::{Lifecycle, Turns};
+use crate::instances::{InstanceLocks, Lifecycle};
 use crate::mask::Secrets;
 use crate::model::{FieldRules, Kind};
 use crate::plan::with_defaults;
 use crate::provider::{BuildError, Configure, Defer, ProviderBuilder, ProviderData, Validate};
 use crate::validate as schema_check;
 
-use catalog::{Catalog, Parts, Registered};
+use catalog::{Catalog, CatalogInputs, ResourceEntry};
 
 /// The provider. Cheap to clone, so that response streams can outlive their requests.
 #[derive(Clone)]
 pub(crate) struct Server(Arc<Shared>);
 
 struct Shared {
-    parts: Parts,
+    parts: CatalogInputs,
     hub: Option<Arc<Hub>>,
     /// The discovery result, held until a log is available.
     discovery: Mutex<Option<Discovery>>,
@@ -56,7 +56,7 @@ struct Shared {
     configure: Option<Configure>,
     defer: Option<Defer>,
     configured: RwLock<Settings>,
-    turns: Turns,
+    turns: InstanceLocks,
     lifecycle: Arc<Lifecycle>,
     /// The settings of each state store.
     stores: Mutex<BTreeMap<Arc<str>, StoreSettings>>,
@@ -100,7 +100,7 @@ impl Server {
         } = builder;
         let hub = if discover.is_some() { Some(hub.unwrap_or_default()) } else { hub };
         let discovery = hub.as_ref().zip(discover).map(|(hub, module)| hub.discover(module));
-        let parts = Parts { name, config_schema, config_model, meta_schema, components };
+        let parts = CatalogInputs { name, config_schema, config_model, meta_schema, components };
         // Check the hub's current components for conflicts. More may be registered later.
         let (registered, _) = hub.as_ref().map(|hub| hub.contents()).unwrap_or_default();
         let first = catalog::assemble(&parts, &registered)?;
@@ -117,7 +117,7 @@ impl Server {
             configure,
             defer,
             configured: RwLock::default(),
-            turns: Turns::default(),
+            turns: InstanceLocks::default(),
             lifecycle,
             stores: Mutex::default(),
             stop: Mutex::default(),
@@ -153,7 +153,7 @@ impl Server {
         &self.catalog().schema.provider.block
     }
 
-    fn resource(&self, type_name: &str) -> Result<&Registered, Diagnostic> {
+    fn resource(&self, type_name: &str) -> Result<&ResourceEntry, Diagnostic> {
         self.find(&self.catalog().resources, "resource type", type_name)
     }
 
@@ -168,10 +168,10 @@ impl Server {
     }
 
     /// Checks that the component's capability is configured.
-    fn ready(&self, component: &str, capability: Option<&Arc<str>>) -> Result<(), Diagnostic> {
+    fn ensure_configured(&self, component: &str, capability: Option<&Arc<str>>) -> Result<(), Diagnostic> {
         let Some(capability) = capability else { return Ok(()) };
         let configured = self.0.configured.read().missing.clone();
-        let missing = configured.unwrap_or_else(|| self.catalog().all_missing());
+        let missing = configured.unwrap_or_else(|| self.catalog().missing_settings());
         let names: Vec<String> =
             missing.get(capability).into_iter().flatten().map(|name| format!("\"{name}\"")).collect();
         if names.is_empty() {
@@ -200,7 +200,7 @@ impl Server {
     }
 
     /// The provider-wide deferral reason, if the client allows deferral.
-    fn deferred(&self, client: ClientCapabilities) -> Option<Deferred> {
+    fn deferral(&self, client: ClientCapabilities) -> Option<Deferred> {
         self.0.configured.read().deferred.filter(|_| client.deferral_allowed)
     }
 
@@ -221,7 +221,7 @@ impl Server {
         let cancellation = call.cancellation().child_token();
         let call = self.with_provider_secrets(secrets).out_of_log(call.clone());
         let call = call.with_cancellation(cancellation.clone());
-        let mut handler = pin!(guarded(operation, async move { handler(call).await }));
+        let mut handler = pin!(run_guarded(operation, async move { handler(call).await }));
         tokio::select! {
             biased;
             outcome = &mut handler => return outcome,
@@ -231,7 +231,7 @@ impl Server {
     }
 
     /// Validates a configuration against the schema first, so that `validate` only sees conforming values.
-    async fn checked<F: Future<Output = Diagnostics>>(
+    async fn validate_config<F: Future<Output = Diagnostics>>(
         &self,
         call: &Call,
         type_name: &str,
@@ -257,7 +257,7 @@ impl Server {
             .into_iter()
             .map(|mut diagnostic| {
                 if diagnostic.summary.is_empty() {
-                    diagnostic.summary = operation.failed();
+                    diagnostic.summary = operation.failure_summary();
                 }
                 diagnostic
             })
@@ -265,7 +265,7 @@ impl Server {
         self.with_provider_secrets(secrets).mask_diagnostics(named)
     }
 
-    fn secrets_of_text(&self, text: &str, secrets: &Secrets) -> String {
+    fn redact(&self, text: &str, secrets: &Secrets) -> String {
         secrets.mask_with(&self.0.configured.read().secrets, text).into_owned()
     }
 
@@ -330,7 +330,7 @@ procedures! {
     apply_resource_change(ApplyResourceChangeRequest) -> ApplyResourceChangeResponse = resource::apply;
     import_resource_state(ImportResourceStateRequest) -> ImportResourceStateResponse = resource::import;
     generate_resource_config(GenerateResourceConfigRequest) -> GenerateResourceConfigResponse = resource::generate;
-    move_resource_state(MoveResourceStateRequest) -> MoveResourceStateResponse = resource::take_over;
+    move_resource_state(MoveResourceStateRequest) -> MoveResourceStateResponse = resource::move_state;
     validate_data_resource_config(ValidateDataResourceConfigRequest) -> ValidateDataResourceConfigResponse = data_source::validate;
     read_data_source(ReadDataSourceRequest) -> ReadDataSourceResponse = data_source::read;
     validate_ephemeral_resource_config(ValidateEphemeralResourceConfigRequest) -> ValidateEphemeralResourceConfigResponse = ephemeral_resource::validate;

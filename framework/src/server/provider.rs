@@ -67,7 +67,7 @@ pub(super) async fn validate(
         Ok(config) => {
             let rules = &server.catalog().config_rules;
             let mut diagnostics = deprecations(server.config_block(), rules, &config);
-            diagnostics.extend(checked(server, &environment::as_unknown(rules, &config)));
+            diagnostics.extend(run_validators(server, &environment::mark_omitted_unknown(rules, &config)));
             diagnostics
         }
         Err(diagnostic) => diagnostic.into(),
@@ -76,25 +76,25 @@ pub(super) async fn validate(
 }
 
 /// Runs schema validation, then the validators of the provider and its capabilities.
-fn checked(server: &Server, config: &Value) -> Diagnostics {
+fn run_validators(server: &Server, config: &Value) -> Diagnostics {
     let mut found = schema_check::configuration(server.config_block(), config);
     if found.has_errors() {
         return found;
     }
     if let Some(model) = &server.0.parts.config_model {
-        found.extend(judgement(server.name(), || (model.check)(config)));
+        found.extend(run_validator(server.name(), || (model.check)(config)));
     }
     if let Some(validate) = &server.0.validate {
-        found.extend(judgement(server.name(), || validate(config)));
+        found.extend(run_validator(server.name(), || validate(config)));
     }
     for (name, capability) in &server.catalog().capabilities {
-        found.extend(judgement(name, || capability.validate(config)));
+        found.extend(run_validator(name, || capability.validate(config)));
     }
     let operation = HandlerLabel { verb: "validate", component: server.name() };
     server.finalize(operation, &Secrets::of(server.config_block(), config), found)
 }
 
-fn judgement(component: &str, validate: impl FnOnce() -> Diagnostics) -> Diagnostics {
+fn run_validator(component: &str, validate: impl FnOnce() -> Diagnostics) -> Diagnostics {
     let operation = HandlerLabel { verb: "validate", component };
     panics::catch(validate).unwrap_or_else(|panic| operation.error(panic).into())
 }
@@ -110,7 +110,7 @@ fn complete_config(server: &Server, config: &DynamicValue) -> Result<Value, Diag
     let written = decode_config(server, config)?;
     let config = environment::resolve(rules, &written)?;
     // Validation has not seen the variables, or the values that were unknown then.
-    let found = if rules.kind == Kind::Model { checked(server, &config) } else { Diagnostics::new() };
+    let found = if rules.kind == Kind::Model { run_validators(server, &config) } else { Diagnostics::new() };
     if found.has_errors() {
         Err(environment::with_sources(rules, &written, found))
     } else {
@@ -130,7 +130,7 @@ pub(super) async fn configure(
     let operation = HandlerLabel { verb: "configure", component: server.name() };
     let block = server.config_block();
     let secrets = Secrets::of(block, &config);
-    let mut settings = match judged(server, &config) {
+    let mut settings = match derive_settings(server, &config) {
         Ok(settings) => settings,
         Err(panic) => {
             let diagnostic = operation.error(panic);
@@ -161,7 +161,7 @@ pub(super) async fn configure(
 }
 
 /// Derives the capability and deferral settings from the configuration.
-fn judged(server: &Server, config: &Value) -> Result<Settings, Panic> {
+fn derive_settings(server: &Server, config: &Value) -> Result<Settings, Panic> {
     panics::catch(|| {
         let capabilities = server.catalog().capabilities.iter();
         let missing = capabilities

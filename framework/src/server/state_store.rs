@@ -18,16 +18,16 @@ use crate::mask::Secrets;
 const KIND: &str = "state store";
 
 /// Terraform's default chunk size in bytes, used if the client requests none.
-const DEFAULT_CHUNK: usize = 8 << 20;
+const DEFAULT_CHUNK_SIZE: usize = 8 << 20;
 
 /// The maximum state size in bytes.
-const MAX_STATE: usize = MAX_MESSAGE_BYTES;
+const MAX_STATE_SIZE: usize = MAX_MESSAGE_BYTES;
 
 type Store = Entry<dyn ErasedStateStore>;
 
 fn store<'s>(server: &'s Server, type_name: &str) -> Result<&'s Store, Diagnostic> {
     let entry = server.find(&server.catalog().state_stores, KIND, type_name)?;
-    server.ready(type_name, entry.capability.as_ref())?;
+    server.ensure_configured(type_name, entry.capability.as_ref())?;
     Ok(entry)
 }
 
@@ -57,7 +57,7 @@ pub(super) async fn validate(
         let validate =
             |call| async { entry.component.validate(&context(server, entry, call, type_name), &config).await };
         Ok::<_, Diagnostic>(
-            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+            server.validate_config(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
         )
     };
     ValidateStateStoreConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
@@ -70,8 +70,8 @@ pub(super) async fn configure(
 ) -> ConfigureStateStoreResponse {
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "configure", component: type_name };
-    let wanted = usize::try_from(request.chunk_size).ok().filter(|size| *size > 0).unwrap_or(DEFAULT_CHUNK);
-    let chunk_size = wanted.min(MAX_STATE);
+    let wanted = usize::try_from(request.chunk_size).ok().filter(|size| *size > 0).unwrap_or(DEFAULT_CHUNK_SIZE);
+    let chunk_size = wanted.min(MAX_STATE_SIZE);
     let configured = async {
         let entry = store(server, type_name)?;
         let config = entry.config(&request.config, type_name)?;
@@ -105,8 +105,8 @@ pub(super) async fn read(server: &Server, call: &Call, request: ReadStateBytesRe
     let chunks: BoxStream<'static, _> = match state.await {
         Ok(state) => {
             let stores = server.0.stores.lock();
-            let size = stores.get(type_name).and_then(|settings| settings.chunk_size).unwrap_or(DEFAULT_CHUNK);
-            stream::iter(cut(state.unwrap_or_default(), size).map(Ok)).boxed()
+            let size = stores.get(type_name).and_then(|settings| settings.chunk_size).unwrap_or(DEFAULT_CHUNK_SIZE);
+            stream::iter(split_chunks(state.unwrap_or_default(), size).map(Ok)).boxed()
         }
         Err(diagnostics) => stream::iter([Err(finalize(server, operation, diagnostics))]).boxed(),
     };
@@ -114,7 +114,7 @@ pub(super) async fn read(server: &Server, call: &Call, request: ReadStateBytesRe
 }
 
 /// Splits a state into chunks. An empty state has none.
-fn cut(state: Bytes, size: usize) -> impl Iterator<Item = StateChunk> {
+fn split_chunks(state: Bytes, size: usize) -> impl Iterator<Item = StateChunk> {
     let offset = |at: usize| i64::try_from(at).unwrap_or(i64::MAX);
     (0..state.len()).step_by(size.max(1)).map(move |start| {
         let end = state.len().min(start + size);
@@ -133,7 +133,8 @@ pub(super) async fn write(server: &Server, call: &Call, request: WriteStateBytes
     let operation = HandlerLabel { verb: "write state to", component: type_name };
     let written = async {
         let entry = store(server, type_name)?;
-        let state = joined(chunks).await.map_err(|reason| Diagnostic::error(operation.failed(), reason))?;
+        let state =
+            join_chunks(chunks).await.map_err(|reason| Diagnostic::error(operation.failure_summary(), reason))?;
         let handler =
             |call| async { entry.component.write(&context(server, entry, call, type_name), &state_id, state).await };
         server.run(call, operation, &secrets(server, type_name), handler).await
@@ -143,13 +144,13 @@ pub(super) async fn write(server: &Server, call: &Call, request: WriteStateBytes
 }
 
 /// Joins chunks, and fails unless they form a complete state.
-async fn joined(mut chunks: BoxStream<'static, StateChunk>) -> Result<Bytes, String> {
+async fn join_chunks(mut chunks: BoxStream<'static, StateChunk>) -> Result<Bytes, String> {
     let mut state = BytesMut::new();
     let mut total = 0;
     while let Some(chunk) = chunks.next().await {
         total = usize::try_from(chunk.total_length).map_err(|_| "The length of the state is negative.".to_owned())?;
-        if total > MAX_STATE {
-            return Err(format!("The state is {total} bytes, which exceeds the limit of {MAX_STATE} bytes."));
+        if total > MAX_STATE_SIZE {
+            return Err(format!("The state is {total} bytes, which exceeds the limit of {MAX_STATE_SIZE} bytes."));
         }
         if usize::try_from(chunk.start) != Ok(state.len()) {
             return Err(format!("Received a state chunk at offset {}, expected offset {}.", chunk.start, state.len()));

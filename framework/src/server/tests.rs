@@ -106,7 +106,7 @@ fn thing(name: &str, secret: Value) -> Value {
     Value::object([("name", Value::string(name)), ("secret", secret)])
 }
 
-fn made(name: &str) -> Value {
+fn created_thing(name: &str) -> Value {
     thing(name, Value::string("s"))
 }
 
@@ -172,11 +172,11 @@ async fn unknown_type_returns_diagnostic() {
 #[tokio::test]
 async fn null_states_select_the_operation() {
     let response = create("a").await;
-    assert_eq!(state(&response.new_state), made("a"));
+    assert_eq!(state(&response.new_state), created_thing("a"));
     assert_eq!(response.private, Bytes::from_static(br#"{"made":"dHJ1ZQ==","old":"dHJ1ZQ=="}"#));
-    let response = apply(made("a"), thing("b", Value::unknown(Type::String))).await;
+    let response = apply(created_thing("a"), thing("b", Value::unknown(Type::String))).await;
     assert_eq!(state(&response.new_state), thing("b", Value::string("s2")));
-    let response = apply(made("a"), null()).await;
+    let response = apply(created_thing("a"), null()).await;
     assert!(response.new_state.is_null() && response.private.is_empty() && response.diagnostics.is_empty());
 }
 
@@ -185,12 +185,12 @@ async fn undecodable_plan_does_not_delete() {
     let broken = DynamicValue::MessagePack(Bytes::from_static(&[0xff]));
     let request = ApplyResourceChangeRequest {
         type_name: TYPE.into(),
-        prior_state: made("a").into(),
+        prior_state: created_thing("a").into(),
         planned_state: broken,
         ..Default::default()
     };
     let response = provider().apply_resource_change(&Call::new(), request).await.unwrap();
-    assert_eq!(state(&response.new_state), made("a"));
+    assert_eq!(state(&response.new_state), created_thing("a"));
     assert_eq!(summaries(&response.diagnostics), ["Failed to decode the planned state of test_thing"]);
 }
 
@@ -206,7 +206,7 @@ async fn panic_becomes_diagnostic() {
 #[tokio::test]
 async fn returns_partial_state_with_errors() {
     let response = create("half").await;
-    assert_eq!(state(&response.new_state), made("half"));
+    assert_eq!(state(&response.new_state), created_thing("half"));
     assert_eq!(summaries(&response.diagnostics), ["half made"]);
 }
 
@@ -226,11 +226,11 @@ async fn missing_state_without_error_fails() {
 
 #[tokio::test]
 async fn failed_changes_keep_prior_state() {
-    let response = apply(made("a"), thing("refused", Value::unknown(Type::String))).await;
-    assert_eq!(state(&response.new_state), made("a"));
+    let response = apply(created_thing("a"), thing("refused", Value::unknown(Type::String))).await;
+    assert_eq!(state(&response.new_state), created_thing("a"));
     assert_eq!(response.private, Bytes::from_static(br#"{"old":"dHJ1ZQ=="}"#));
-    let response = apply(made("protected"), null()).await;
-    assert_eq!(state(&response.new_state), made("protected"));
+    let response = apply(created_thing("protected"), null()).await;
+    assert_eq!(state(&response.new_state), created_thing("protected"));
     assert_eq!(response.private, Bytes::from_static(br#"{"old":"dHJ1ZQ=="}"#));
 }
 
@@ -243,8 +243,12 @@ async fn marks_secrets_in_responses() {
 
 async fn read(name: &str) -> ReadResourceResponse {
     let private = Bytes::from_static(br#"{ "old": "dHJ1ZQ==" }"#);
-    let request =
-        ReadResourceRequest { type_name: TYPE.into(), current_state: made(name).into(), private, ..Default::default() };
+    let request = ReadResourceRequest {
+        type_name: TYPE.into(),
+        current_state: created_thing(name).into(),
+        private,
+        ..Default::default()
+    };
     provider().read_resource(&Call::new(), request).await.unwrap()
 }
 
@@ -352,6 +356,6 @@ async fn stop_cancels_only_running_operations() {
     tokio::task::yield_now().await;
     provider.stop_provider(&Call::new(), StopProviderRequest {}).await.unwrap();
     let response = tokio::time::timeout(Duration::from_secs(30), running).await.unwrap().unwrap();
-    assert_eq!(state(&response.new_state), made("slow"), "what was made is kept");
+    assert_eq!(state(&response.new_state), created_thing("slow"), "what was made is kept");
     assert!(!read("a").await.diagnostics.has_errors());
 }

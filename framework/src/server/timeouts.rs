@@ -13,7 +13,7 @@ use crate::mask::Secrets;
 use crate::model::{FieldRules, parse_duration};
 
 /// How long a cancelled handler has to return, for example with the state of a partly created object.
-const GRACE: Duration = Duration::from_secs(5);
+const GRACE_PERIOD: Duration = Duration::from_secs(5);
 
 /// The limit that `object` sets for an operation, or else the component's default.
 pub(super) fn limit(rules: &FieldRules, object: &Value, operation: &str) -> Option<Duration> {
@@ -23,7 +23,7 @@ pub(super) fn limit(rules: &FieldRules, object: &Value, operation: &str) -> Opti
 
 impl Server {
     /// Like [`Server::run`]. At the limit, cancels the call, and drops a handler that does not return soon after.
-    pub(super) async fn run_within<T, F: Future<Output = T>>(
+    pub(super) async fn run_with_timeout<T, F: Future<Output = T>>(
         &self,
         limit: Option<Duration>,
         call: &Call,
@@ -41,14 +41,14 @@ impl Server {
             return result;
         }
         cancellation.cancel();
-        timeout(GRACE, work).await.unwrap_or_else(|_| {
+        timeout(GRACE_PERIOD, work).await.unwrap_or_else(|_| {
             let consequence = match operation.verb {
                 "create" => " The object may exist without being in the state. Import or delete it before you retry.",
                 "read" => "",
                 _ => " The server may still complete it.",
             };
             let detail = format!("The operation timed out after {}.{consequence}", humantime::format_duration(limit));
-            Err(Diagnostic::error(operation.failed(), detail))
+            Err(Diagnostic::error(operation.failure_summary(), detail))
         })
     }
 }

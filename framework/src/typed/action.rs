@@ -119,11 +119,11 @@ impl<A: Action> ErasedAction for Bridge<A> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::disagreements::<A::Config>(component, schema)
+        parity::find_mismatches::<A::Config>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        values::validated(config, |config| self.0.validate(context, config))
+        values::validate_model(config, |config| self.0.validate(context, config))
     }
 
     async fn plan(&self, context: &Context, config: &Value) -> ActionPlan {
@@ -137,18 +137,18 @@ impl<A: Action> ErasedAction for Bridge<A> {
         }
         let mut diagnostics = Diagnostics::new();
         let planned = self.0.plan(context, ConfigRequest { config, warnings: &mut diagnostics }).await;
-        diagnostics.extend(values::said(planned));
+        diagnostics.extend(values::to_diagnostics(planned));
         ActionPlan { deferred: None, diagnostics }
     }
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {
-        let config = match values::read("configuration", &config) {
+        let config = match values::decode_model("configuration", &config) {
             Ok(config) => config,
             Err(diagnostics) => return diagnostics,
         };
         let mut diagnostics = Diagnostics::new();
         let done = self.0.invoke(context, InvokeRequest { config, progress, warnings: &mut diagnostics }).await;
-        diagnostics.extend(values::said(done));
+        diagnostics.extend(values::to_diagnostics(done));
         diagnostics
     }
 }

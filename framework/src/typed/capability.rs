@@ -48,7 +48,7 @@ impl<C: Capability> ErasedCapability for Bridge<C> {
     }
 
     fn validate(&self, config: &Value) -> Diagnostics {
-        values::validated(config, |settings| self.0.validate(settings))
+        values::validate_model(config, |settings| self.0.validate(settings))
     }
 
     fn missing_settings(&self, config: &Value) -> Vec<Arc<str>> {

@@ -83,7 +83,7 @@ pub trait DataSource: Send + Sync + 'static {
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send;
 }
 
-/// The request for [`DataSource::read`], and for other methods that receive only a configuration.
+/// The request for [`DataSource::decode_model`], and for other methods that receive only a configuration.
 pub struct ConfigRequest<'r, M> {
     /// The configuration.
     pub config: M,
@@ -105,15 +105,15 @@ impl<D: DataSource> ErasedDataSource for Bridge<D> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::disagreements::<D::Model>(component, schema)
+        parity::find_mismatches::<D::Model>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        values::validated(config, |config| self.0.validate(context, config))
+        values::validate_model(config, |config| self.0.validate(context, config))
     }
 
     async fn read(&self, context: &Context, config: Value) -> DataRead {
-        let config: D::Model = match values::read("configuration", &config) {
+        let config: D::Model = match values::decode_model("configuration", &config) {
             Ok(config) => config,
             Err(diagnostics) => return DataRead::failed(diagnostics),
         };
@@ -124,7 +124,7 @@ impl<D: DataSource> ErasedDataSource for Bridge<D> {
         }
         let mut diagnostics = Diagnostics::new();
         let found = self.0.read(context, ConfigRequest { config, warnings: &mut diagnostics }).await;
-        let found = values::unless_failed(found, &mut diagnostics);
+        let found = values::ok_or_report(found, &mut diagnostics);
         DataRead { state: found.map(|found| found.to_value()), deferred: None, diagnostics }
     }
 }

@@ -169,15 +169,15 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::disagreements::<E::Model>(component, schema)
+        parity::find_mismatches::<E::Model>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        values::validated(config, |config| self.0.validate(context, config))
+        values::validate_model(config, |config| self.0.validate(context, config))
     }
 
     async fn open(&self, context: &Context, config: Value, data: &mut PrivateData) -> Opened {
-        let (config, given): (E::Model, _) = match values::read_given("configuration", &config) {
+        let (config, given): (E::Model, _) = match values::decode_exact("configuration", &config) {
             Ok(read) => read,
             Err(diagnostics) => return Opened { diagnostics, ..Opened::default() },
         };
@@ -190,9 +190,9 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
         let opening =
             OpenRequest { config, private: &mut private, renew_at: &mut renew_at, warnings: &mut diagnostics };
         let opened = self.0.open(context, opening).await;
-        let opened = values::unless_failed(opened, &mut diagnostics);
+        let opened = values::ok_or_report(opened, &mut diagnostics);
         diagnostics.extend(store(&private, data, context.type_name()).err());
-        let result = opened.map(|opened| given.complete(opened.to_value()));
+        let result = opened.map(|opened| given.restore(opened.to_value()));
         Opened { result, renew_at, deferred: None, diagnostics }
     }
 
@@ -204,7 +204,7 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
         let (mut renew_at, mut diagnostics) = (None, Diagnostics::new());
         let renewing = RenewRequest { private: &mut private, renew_at: &mut renew_at, warnings: &mut diagnostics };
         let renewed = self.0.renew(context, renewing).await;
-        diagnostics.extend(values::said(renewed));
+        diagnostics.extend(values::to_diagnostics(renewed));
         diagnostics.extend(store(&private, data, context.type_name()).err());
         Renewed { renew_at, diagnostics }
     }
@@ -216,7 +216,7 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
         };
         let mut diagnostics = Diagnostics::new();
         let closed = self.0.close(context, CloseRequest { private: &private, warnings: &mut diagnostics }).await;
-        diagnostics.extend(values::said(closed));
+        diagnostics.extend(values::to_diagnostics(closed));
         diagnostics
     }
 }

@@ -86,7 +86,7 @@ impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for Failure {
         let error = error.into();
         let diagnostic = error.downcast_ref::<ModelError>().map(ModelError::to_diagnostic);
         let diagnostic = diagnostic.or_else(|| error.downcast_ref::<Diagnostic>().cloned());
-        diagnostic.map_or_else(|| Self::new("", chain(&*error)), |diagnostic| Self::of(diagnostic.into()))
+        diagnostic.map_or_else(|| Self::new("", format_error_chain(&*error)), |diagnostic| Self::of(diagnostic.into()))
     }
 }
 
@@ -103,7 +103,7 @@ impl<M, E: Into<Box<dyn Error + Send + Sync>>> From<E> for Incomplete<M> {
 }
 
 /// Formats an error chain with one cause per line, skipping causes that the text already includes.
-pub(super) fn chain(error: &dyn Error) -> String {
+pub(super) fn format_error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();
     while let Some(cause) = next {

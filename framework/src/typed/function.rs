@@ -23,7 +23,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::FunctionError;
 use denobridge_core::schema::FunctionSignature;
 
-use super::failure::{Failure, chain};
+use super::failure::{Failure, format_error_chain};
 use crate::context::Context;
 use crate::erased::{self, ErasedFunction};
 
@@ -62,7 +62,7 @@ impl FunctionFailure {
 
 impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for FunctionFailure {
     fn from(error: E) -> Self {
-        Self::new(chain(&*error.into()))
+        Self::new(format_error_chain(&*error.into()))
     }
 }
 

@@ -73,7 +73,7 @@ impl<M, R: Resource> ListRequest<'_, M, R> {
 
 /// A sink for list results.
 pub struct ListResults<'r, R> {
-    found: &'r erased::Found,
+    found: &'r erased::ListSink,
     of: std::marker::PhantomData<fn() -> R>,
 }
 
@@ -128,15 +128,15 @@ impl<L: ListResource> ErasedListResource for Bridge<L> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::disagreements::<L::Config>(component, schema)
+        parity::find_mismatches::<L::Config>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        values::validated(config, |config| self.0.validate(context, config))
+        values::validate_model(config, |config| self.0.validate(context, config))
     }
 
-    async fn list(&self, context: &Context, query: ListQuery, found: &erased::Found) -> Diagnostics {
-        let config = match values::read("configuration", &query.config) {
+    async fn list(&self, context: &Context, query: ListQuery, found: &erased::ListSink) -> Diagnostics {
+        let config = match values::decode_model("configuration", &query.config) {
             Ok(config) => config,
             Err(diagnostics) => return diagnostics,
         };
@@ -149,7 +149,7 @@ impl<L: ListResource> ErasedListResource for Bridge<L> {
             warnings: &mut diagnostics,
         };
         let listed = self.0.list(context, search).await;
-        diagnostics.extend(values::said(listed));
+        diagnostics.extend(values::to_diagnostics(listed));
         diagnostics
     }
 }

@@ -42,13 +42,13 @@ mod capability;
 mod config;
 mod data_source;
 mod diff;
-mod digits;
 mod ephemeral_resource;
 mod failure;
 mod function;
 mod identity;
 mod list_resource;
 mod parity;
+mod precision;
 mod private;
 mod registration;
 mod resource;
@@ -80,7 +80,7 @@ pub use self::{
     CloseRequest as Closing, ConfigRequest as Asked, ConfigureRequest as Configuration, DeleteRequest as Removed,
     InvokeRequest as Invocation, ListRequest as Search, ListResult as Find, ListResults as Finds,
     ModifyPlanRequest as Planning, OpenRequest as Opening, ReadRequest as Stored, RenewRequest as Renewing,
-    resource::released::{Change, Planned, Sought},
+    resource::compat::{Change, Planned, Sought},
 };
 
 #[cfg(test)]

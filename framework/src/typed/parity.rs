@@ -9,9 +9,9 @@ use crate::model::Model;
 use crate::schema::{SchemaFault, SchemaProblem};
 
 /// Returns all mismatches between `schema` and model `M`, with their paths.
-pub(super) fn disagreements<M: Model>(component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-    let mut found = Found { component, model: M::NAME, path: Path::root(), problems: Vec::new() };
-    found.blocks(&schema.block, &M::definition().build());
+pub(super) fn find_mismatches<M: Model>(component: &str, schema: &Schema) -> Vec<SchemaProblem> {
+    let mut found = ParityChecker { component, model: M::NAME, path: Path::root(), problems: Vec::new() };
+    found.compare_blocks(&schema.block, &M::definition().build());
     found.problems
 }
 
@@ -27,39 +27,39 @@ pub(super) fn uncopied_identity_attributes(identity: &IdentitySchema, state: &Ty
     uncopied.map(|attribute| describe(&attribute.name)).collect()
 }
 
-struct Found<'c> {
+struct ParityChecker<'c> {
     component: &'c str,
     model: &'static str,
     path: Path,
     problems: Vec<SchemaProblem>,
 }
 
-impl Found<'_> {
-    fn at(&mut self, name: &Arc<str>, look: impl FnOnce(&mut Self)) {
+impl ParityChecker<'_> {
+    fn with_path(&mut self, name: &Arc<str>, look: impl FnOnce(&mut Self)) {
         self.path.push(PathStep::Attribute(Arc::clone(name)));
         look(self);
         self.path.pop();
     }
 
-    fn add(&mut self, fault: SchemaFault) {
+    fn report(&mut self, fault: SchemaFault) {
         self.problems.push(SchemaProblem { component: self.component.to_owned(), path: self.path.clone(), fault });
     }
 
-    fn types(&mut self, schema: Type, held: Type) {
+    fn compare_types(&mut self, schema: Type, held: Type) {
         if schema != held {
-            self.add(SchemaFault::ModelType { model: self.model, schema, held });
+            self.report(SchemaFault::ModelType { model: self.model, schema, held });
         }
     }
 
-    fn blocks(&mut self, schema: &Block, held: &Block) {
-        self.attributes(&schema.attributes, &held.attributes, &|name| held.nested_block(name).is_some());
+    fn compare_blocks(&mut self, schema: &Block, held: &Block) {
+        self.compare_attributes(&schema.attributes, &held.attributes, &|name| held.nested_block(name).is_some());
         for nested in &schema.blocks {
-            self.at(&nested.name, |found| match held.nested_block(&nested.name) {
-                Some(held) if held.nesting == nested.nesting => found.blocks(&nested.block, &held.block),
-                Some(held) => found.types(nested.implied_type(), held.implied_type()),
+            self.with_path(&nested.name, |found| match held.nested_block(&nested.name) {
+                Some(held) if held.nesting == nested.nesting => found.compare_blocks(&nested.block, &held.block),
+                Some(held) => found.compare_types(nested.implied_type(), held.implied_type()),
                 None => match held.attribute(&nested.name) {
-                    Some(held) => found.types(nested.implied_type(), held.implied_type()),
-                    None => found.add(SchemaFault::NotInModel { model: found.model }),
+                    Some(held) => found.compare_types(nested.implied_type(), held.implied_type()),
+                    None => found.report(SchemaFault::NotInModel { model: found.model }),
                 },
             });
         }
@@ -68,38 +68,40 @@ impl Found<'_> {
             .iter()
             .filter(|held| schema.nested_block(&held.name).is_none() && schema.attribute(&held.name).is_none());
         for held in missing {
-            self.at(&held.name, |found| found.add(SchemaFault::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
         }
         let missing = held
             .attributes
             .iter()
             .filter(|held| schema.attribute(&held.name).is_none() && schema.nested_block(&held.name).is_none());
         for held in missing {
-            self.at(&held.name, |found| found.add(SchemaFault::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
         }
     }
 
-    fn attributes(&mut self, schema: &[Attribute], held: &[Attribute], is_block: &dyn Fn(&str) -> bool) {
+    fn compare_attributes(&mut self, schema: &[Attribute], held: &[Attribute], is_block: &dyn Fn(&str) -> bool) {
         for attribute in schema {
             let other = held.iter().find(|held| held.name == attribute.name);
-            self.at(&attribute.name, |found| match (other, &attribute.ty) {
+            self.with_path(&attribute.name, |found| match (other, &attribute.ty) {
                 (Some(held), AttributeType::Nested(nested)) => match &held.ty {
                     AttributeType::Nested(inner) if inner.nesting == nested.nesting => {
-                        found.attributes(&nested.attributes, &inner.attributes, &|_| false);
-                        found.missing(&nested.attributes, &inner.attributes);
+                        found.compare_attributes(&nested.attributes, &inner.attributes, &|_| false);
+                        found.report_missing(&nested.attributes, &inner.attributes);
                     }
-                    _ => found.types(nested.implied_type(), held.implied_type()),
+                    _ => found.compare_types(nested.implied_type(), held.implied_type()),
                 },
-                (Some(held), AttributeType::Plain(_)) => found.types(attribute.implied_type(), held.implied_type()),
+                (Some(held), AttributeType::Plain(_)) => {
+                    found.compare_types(attribute.implied_type(), held.implied_type())
+                }
                 (None, _) if is_block(&attribute.name) => {}
-                (None, _) => found.add(SchemaFault::NotInModel { model: found.model }),
+                (None, _) => found.report(SchemaFault::NotInModel { model: found.model }),
             });
         }
     }
 
-    fn missing(&mut self, schema: &[Attribute], held: &[Attribute]) {
+    fn report_missing(&mut self, schema: &[Attribute], held: &[Attribute]) {
         for held in held.iter().filter(|held| schema.iter().all(|attribute| attribute.name != held.name)) {
-            self.at(&held.name, |found| found.add(SchemaFault::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
         }
     }
 }

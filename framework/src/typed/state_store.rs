@@ -110,7 +110,7 @@ impl<S> Default for Bridge<S> {
 }
 
 impl<S> Bridge<S> {
-    fn configured(&self, context: &Context) -> Result<Arc<S>, Diagnostics> {
+    fn configured_store(&self, context: &Context) -> Result<Arc<S>, Diagnostics> {
         let store = self.0.read();
         store.clone().ok_or_else(|| {
             let detail = format!("{} was used before it was configured.", context.type_name());
@@ -130,55 +130,55 @@ impl<S: StateStore> ErasedStateStore for Bridge<S> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::disagreements::<S::Config>(component, schema)
+        parity::find_mismatches::<S::Config>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        values::validated(config, |config| S::validate(context, config))
+        values::validate_model(config, |config| S::validate(context, config))
     }
 
     async fn configure(&self, context: &Context, config: Value) -> Diagnostics {
-        let config = match values::read("configuration", &config) {
+        let config = match values::decode_model("configuration", &config) {
             Ok(config) => config,
             Err(diagnostics) => return diagnostics,
         };
         let mut diagnostics = Diagnostics::new();
         let made = S::configure(context, ConfigRequest { config, warnings: &mut diagnostics }).await;
-        if let Some(made) = values::unless_failed(made, &mut diagnostics) {
+        if let Some(made) = values::ok_or_report(made, &mut diagnostics) {
             *self.0.write() = Some(Arc::new(made));
         }
         diagnostics
     }
 
     async fn read(&self, context: &Context, state_id: &str) -> Result<Option<Bytes>, Diagnostics> {
-        Ok(self.configured(context)?.read(context, state_id).await?)
+        Ok(self.configured_store(context)?.read(context, state_id).await?)
     }
 
     async fn write(&self, context: &Context, state_id: &str, state: Bytes) -> Diagnostics {
-        match self.configured(context) {
-            Ok(store) => values::said(store.write(context, state_id, state).await),
+        match self.configured_store(context) {
+            Ok(store) => values::to_diagnostics(store.write(context, state_id, state).await),
             Err(diagnostics) => diagnostics,
         }
     }
 
     async fn lock(&self, context: &Context, state_id: &str, operation: &str) -> Result<String, Diagnostics> {
-        Ok(self.configured(context)?.lock(context, state_id, operation).await?)
+        Ok(self.configured_store(context)?.lock(context, state_id, operation).await?)
     }
 
     async fn unlock(&self, context: &Context, state_id: &str, lock_id: &str) -> Diagnostics {
-        match self.configured(context) {
-            Ok(store) => values::said(store.unlock(context, state_id, lock_id).await),
+        match self.configured_store(context) {
+            Ok(store) => values::to_diagnostics(store.unlock(context, state_id, lock_id).await),
             Err(diagnostics) => diagnostics,
         }
     }
 
     async fn list(&self, context: &Context) -> Result<Vec<String>, Diagnostics> {
-        Ok(self.configured(context)?.list(context).await?)
+        Ok(self.configured_store(context)?.list(context).await?)
     }
 
     async fn delete(&self, context: &Context, state_id: &str) -> Diagnostics {
-        match self.configured(context) {
-            Ok(store) => values::said(store.delete(context, state_id).await),
+        match self.configured_store(context) {
+            Ok(store) => values::to_diagnostics(store.delete(context, state_id).await),
             Err(diagnostics) => diagnostics,
         }
     }

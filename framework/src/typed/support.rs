@@ -37,7 +37,7 @@ pub fn markdown(text: &str) -> Description {
     message = "provider functions cannot return `{Self}`",
     note = "return a type that implements `ModelValue`, or a `Result` of that type and `FunctionFailure`"
 )]
-pub trait Returned {
+pub trait FunctionOutput {
     /// The success type.
     type Good: ModelValue;
 
@@ -45,20 +45,20 @@ pub trait Returned {
     ///
     /// # Errors
     /// Returns the function's error.
-    fn settled(self) -> Result<Self::Good, FunctionFailure>;
+    fn into_result(self) -> Result<Self::Good, FunctionFailure>;
 }
 
-impl<T: ModelValue, E: Into<FunctionFailure>> Returned for Result<T, E> {
+impl<T: ModelValue, E: Into<FunctionFailure>> FunctionOutput for Result<T, E> {
     type Good = T;
 
-    fn settled(self) -> Result<T, FunctionFailure> {
+    fn into_result(self) -> Result<T, FunctionFailure> {
         self.map_err(Into::into)
     }
 }
 
 /// The Terraform type of a function's result.
 #[must_use]
-pub fn returns<R: Returned>() -> Type {
+pub fn returns<R: FunctionOutput>() -> Type {
     R::Good::ty()
 }
 
@@ -66,27 +66,27 @@ pub fn returns<R: Returned>() -> Type {
 ///
 /// # Errors
 /// Returns the function's error.
-pub fn returned<R: Returned>(outcome: R) -> Result<Value, FunctionFailure> {
-    outcome.settled().map(|good| good.to_value())
+pub fn returned<R: FunctionOutput>(outcome: R) -> Result<Value, FunctionFailure> {
+    outcome.into_result().map(|good| good.to_value())
 }
 
 /// The result of a constructor: a component or a `Result` of one.
-pub trait Made<C> {
+pub trait IntoComponent<C> {
     /// Returns the constructed component.
     ///
     /// # Errors
     /// Returns the constructor's error message.
-    fn made(self) -> Result<C, String>;
+    fn into_component(self) -> Result<C, String>;
 }
 
-impl<C> Made<C> for C {
-    fn made(self) -> Result<C, String> {
+impl<C> IntoComponent<C> for C {
+    fn into_component(self) -> Result<C, String> {
         Ok(self)
     }
 }
 
-impl<C, E: Display> Made<C> for Result<C, E> {
-    fn made(self) -> Result<C, String> {
+impl<C, E: Display> IntoComponent<C> for Result<C, E> {
+    fn into_component(self) -> Result<C, String> {
         self.map_err(|error| error.to_string())
     }
 }
@@ -95,8 +95,8 @@ impl<C, E: Display> Made<C> for Result<C, E> {
 ///
 /// # Errors
 /// Returns the constructor's error message.
-pub fn made<C, M: Made<C>>(component: M) -> Result<C, String> {
-    component.made()
+pub fn made<C, M: IntoComponent<C>>(component: M) -> Result<C, String> {
+    component.into_component()
 }
 
 /// The arguments of a call, to be taken in order.

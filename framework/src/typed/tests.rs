@@ -1,7 +1,7 @@
-mod digits;
 mod functions;
-mod history;
 mod kinds;
+mod precision;
+mod upgrades;
 
 use std::sync::Arc;
 
@@ -53,11 +53,11 @@ async fn host() -> Host {
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }
 
-fn named(name: &str) -> Value {
+fn named_config(name: &str) -> Value {
     Value::object([("name", Value::string(name))])
 }
 
-fn done<T>(step: Step<T>) -> T {
+fn expect_success<T>(step: Step<T>) -> T {
     assert!(!step.report.failed(), "{:?}", step.report);
     step.value
 }
@@ -66,40 +66,40 @@ fn done<T>(step: Step<T>) -> T {
 async fn defaults_to_replacement_and_import_by_id() {
     let host = host().await;
     let thing = host.resource("test_thing", "one").unwrap();
-    let config = thing.config(&named("a")).unwrap();
-    let plan = done(thing.plan(&config, None).await).unwrap();
-    let state = done(thing.apply(&plan, &config).await).unwrap();
-    let refreshed = done(thing.refresh(&state).await).unwrap();
+    let config = thing.config(&named_config("a")).unwrap();
+    let plan = expect_success(thing.plan(&config, None).await).unwrap();
+    let state = expect_success(thing.apply(&plan, &config).await).unwrap();
+    let refreshed = expect_success(thing.refresh(&state).await).unwrap();
     assert_eq!(refreshed.value.attribute("name"), Some(&Value::string("made 1 times")), "private data were kept");
 
-    let config = thing.config(&named("b")).unwrap();
-    let plan = done(thing.plan(&config, Some(&state)).await).unwrap();
+    let config = thing.config(&named_config("b")).unwrap();
+    let plan = expect_success(thing.plan(&config, Some(&state)).await).unwrap();
     assert_eq!(plan.action, Action::Replace);
     assert_eq!(plan.requires_replace, [Path::root().attribute("name")]);
 
-    let imported = done(thing.import("id-7").await).unwrap();
+    let imported = expect_success(thing.import("id-7").await).unwrap();
     assert_eq!(imported.value.attribute("id"), Some(&Value::string("id-7")));
 
     let mut stored = thing.store(&state).unwrap();
     stored.attributes["gone"] = serde_json::json!(1);
-    assert_eq!(done(thing.load(&stored).await).unwrap().value, state.value);
+    assert_eq!(expect_success(thing.load(&stored).await).unwrap().value, state.value);
 }
 
 #[tokio::test]
 async fn partial_create_keeps_tainted_state() {
     let host = host().await;
     let thing = host.resource("test_thing", "one").unwrap();
-    let config = thing.config(&named("half")).unwrap();
-    let plan = done(thing.plan(&config, None).await).unwrap();
+    let config = thing.config(&named_config("half")).unwrap();
+    let plan = expect_success(thing.plan(&config, None).await).unwrap();
     let step = thing.apply(&plan, &config).await;
     assert_eq!(step.report.diagnostics.errors().next().unwrap().summary, "Half made");
     assert!(step.value.unwrap().tainted);
 }
 
-struct HandWritten(Schema);
+struct CustomSchema(Schema);
 
 #[resource]
-impl Resource for HandWritten {
+impl Resource for CustomSchema {
     type Model = Thing;
 
     fn schema(&self) -> Schema {
@@ -122,7 +122,7 @@ impl Resource for HandWritten {
 #[test]
 fn reports_all_schema_model_mismatches() {
     let schema = resource_schema([number("id").computed(), list("Tags", Type::Dynamic)]).build();
-    let error = ProviderBuilder::new("test").add_resource("test_thing", HandWritten(schema)).build().err().unwrap();
+    let error = ProviderBuilder::new("test").add_resource("test_thing", CustomSchema(schema)).build().err().unwrap();
     let BuildError::Schema { problems, .. } = &error else { panic!("{error}") };
     let told: Vec<(String, SchemaFault)> =
         problems.iter().map(|problem| (problem.path.to_string(), problem.fault.clone())).collect();
@@ -140,7 +140,7 @@ fn reports_all_schema_model_mismatches() {
     let text = error.to_string();
     assert!(text.starts_with("provider test has 5 errors in its schemas:\n  - resource test_thing, Tags: "), "{text}");
     let agreed = resource_schema([string("id").computed(), string("name")]).build();
-    assert!(ProviderBuilder::new("test").add_resource("test_thing", HandWritten(agreed)).build().is_ok());
+    assert!(ProviderBuilder::new("test").add_resource("test_thing", CustomSchema(agreed)).build().is_ok());
 }
 
 #[test]

@@ -3,34 +3,37 @@
 use denobridge_core::cty::Value;
 use denobridge_core::{Diagnostic, Diagnostics};
 
-use super::digits::Given;
 use super::failure::Failure;
+use super::precision::ExactValue;
 use crate::model::{Model, ModelProblem};
 
 /// Converts a value to a model. `what` names the request field, such as `prior state`.
-pub(super) fn read<M: Model>(what: &str, value: &Value) -> Result<M, Diagnostics> {
+pub(super) fn decode_model<M: Model>(what: &str, value: &Value) -> Result<M, Diagnostics> {
     M::from_value(value).map_err(|error| {
         let detail = format!("Failed to convert the {what} to model {}: {error}.", M::NAME);
         Diagnostic::error("Value conversion error", detail).at(error.path()).into()
     })
 }
 
-/// Like [`read`], but also records the exact value.
-pub(super) fn read_given<M: Model>(what: &str, value: &Value) -> Result<(M, Given), Diagnostics> {
-    let model = read(what, value)?;
-    let given = Given::to(value, &model);
+/// Like [`decode_model`], but also records the exact value.
+pub(super) fn decode_exact<M: Model>(what: &str, value: &Value) -> Result<(M, ExactValue), Diagnostics> {
+    let model = decode_model(what, value)?;
+    let given = ExactValue::new(value, &model);
     Ok((model, given))
 }
 
 /// Runs the field validators and, if they pass, `validate`. Skips `validate` while the model cannot represent an
 /// unknown value. The host validates again once all values are known.
-pub(super) fn validated<M: Model>(config: &Value, validate: impl FnOnce(&M) -> Result<(), Failure>) -> Diagnostics {
+pub(super) fn validate_model<M: Model>(
+    config: &Value,
+    validate: impl FnOnce(&M) -> Result<(), Failure>,
+) -> Diagnostics {
     let mut found = M::check_all(config);
     if found.has_errors() {
         return found;
     }
     match M::from_value(config) {
-        Ok(config) => found.extend(said(validate(&config))),
+        Ok(config) => found.extend(to_diagnostics(validate(&config))),
         Err(error) if *error.problem() == ModelProblem::Unknown => {}
         Err(error) => found.push(error.to_diagnostic()),
     }
@@ -38,11 +41,11 @@ pub(super) fn validated<M: Model>(config: &Value, validate: impl FnOnce(&M) -> R
 }
 
 /// Converts a unit result to diagnostics.
-pub(super) fn said(outcome: Result<(), Failure>) -> Diagnostics {
+pub(super) fn to_diagnostics(outcome: Result<(), Failure>) -> Diagnostics {
     outcome.err().map(Failure::into_diagnostics).unwrap_or_default()
 }
 
 /// Returns the success value, or appends the failure to `diagnostics`.
-pub(super) fn unless_failed<T>(outcome: Result<T, Failure>, diagnostics: &mut Diagnostics) -> Option<T> {
+pub(super) fn ok_or_report<T>(outcome: Result<T, Failure>, diagnostics: &mut Diagnostics) -> Option<T> {
     outcome.map_err(|failure| diagnostics.extend(failure.into_diagnostics())).ok()
 }

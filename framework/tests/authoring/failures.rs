@@ -93,10 +93,10 @@ async fn partial_state_loses_no_stored_value() {
 
 #[tokio::test]
 async fn misspelled_identity_is_an_error() {
-    struct Named;
+    struct MisspelledIdentityResource;
 
     #[resource]
-    impl Resource for Named {
+    impl Resource for MisspelledIdentityResource {
         type Model = Job;
         type Identity = Misspelled;
 
@@ -112,7 +112,9 @@ async fn misspelled_identity_is_an_error() {
             Ok(())
         }
     }
-    assert!(provider(Named).build().err().unwrap().to_string().contains("identity attribute \"nmae\""));
+    assert!(
+        provider(MisspelledIdentityResource).build().err().unwrap().to_string().contains("identity attribute \"nmae\"")
+    );
     let host = start(provider(Jobs::<Misspelled>(std::marker::PhantomData))).await;
     let resource = host.resource("test_thing", "one").unwrap();
     resource.converge(&config(&json!({"name": "a"})), None).await.expect_violation(Rule::Identity);

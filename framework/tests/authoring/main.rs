@@ -19,13 +19,13 @@ use serde_json::Value as Json;
 
 /// A configuration in which `"?"` is unknown.
 fn config(json: &Json) -> Value {
-    fn mark(value: &Value) -> Value {
+    fn mark_unknowns(value: &Value) -> Value {
         match value.as_str() {
             Some("?") => Value::unknown(Type::Dynamic),
-            _ => with_elements(value, value.children().map(mark).collect()),
+            _ => with_elements(value, value.children().map(mark_unknowns).collect()),
         }
     }
-    mark(&json::from_json(json, &json::implied_type(json)).unwrap())
+    mark_unknowns(&json::from_json(json, &json::implied_type(json)).unwrap())
 }
 
 fn to_json(value: &Value) -> Json {
@@ -33,10 +33,10 @@ fn to_json(value: &Value) -> Json {
 }
 
 /// A resource whose server passes each object through a function.
-struct Stored<M>(fn(M) -> M);
+struct EchoResource<M>(fn(M) -> M);
 
 #[resource]
-impl<M: Model> Resource for Stored<M> {
+impl<M: Model> Resource for EchoResource<M> {
     type Model = M;
 
     async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<M> {
@@ -61,7 +61,7 @@ fn provider(resource: impl Resource) -> ProviderBuilder {
 }
 
 fn build_error<M: Model>() -> String {
-    provider(Stored::<M>(|model| model)).build().err().unwrap().to_string()
+    provider(EchoResource::<M>(|model| model)).build().err().unwrap().to_string()
 }
 
 async fn start(provider: ProviderBuilder) -> Host {

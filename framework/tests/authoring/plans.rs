@@ -5,7 +5,7 @@ use denobridge_framework::model::{CaseInsensitive, DurationString, JsonString};
 use denobridge_framework::prelude::*;
 use serde_json::{Value as Json, json};
 
-use crate::{Stored, build_error, config, converge, provider, start, to_json};
+use crate::{EchoResource, build_error, config, converge, provider, start, to_json};
 
 #[derive(Model)]
 struct Disk {
@@ -36,12 +36,12 @@ struct Disks {
 }
 
 /// Wraps an object as an attribute holds it.
-type Holder = fn(Json) -> Json;
+type WrapFn = fn(Json) -> Json;
 
 #[tokio::test]
 async fn replacement_works_in_every_nesting() {
-    let host = start(provider(Stored::<Disks>(|model| model))).await;
-    let holders: [(&[&str], Holder); 4] = [
+    let host = start(provider(EchoResource::<Disks>(|model| model))).await;
+    let holders: [(&[&str], WrapFn); 4] = [
         (&["single_block", "single", "object"], |disk| disk),
         (&["list_block", "set_block", "list", "set", "tuple"], |disk| json!([disk])),
         (&["map_block", "map"], |disk| json!({"key": disk})),
@@ -62,7 +62,7 @@ async fn replacement_works_in_every_nesting() {
 
 #[tokio::test]
 async fn moving_value_between_set_elements_replaces() {
-    let host = start(provider(Stored::<Disks>(|model| model))).await;
+    let host = start(provider(EchoResource::<Disks>(|model| model))).await;
     // Each word is the zone and the label of one disk.
     let disks = |name: &str, words: &str| {
         let disks = words.split(' ').map(|word| json!({"zone": &word[..1], "label": &word[1..]}));
@@ -111,7 +111,7 @@ fn shrinks(prior: Option<&u32>, planned: Option<&u32>) -> bool {
 }
 
 fn firewalls() -> ProviderBuilder {
-    provider(Stored(|mut firewall: Firewall| {
+    provider(EchoResource(|mut firewall: Firewall| {
         firewall.fixed.iter_mut().chain(&mut firewall.rule).for_each(|rule| rule.id = rule.port.to_string().into());
         Firewall { zone: firewall.zone.into_known().unwrap_or_default().into(), ..firewall }
     }))
@@ -158,7 +158,7 @@ async fn plain_fields_get_their_defaults() {
         #[tf(default = [])]
         tags: HashMap<String, String>,
     }
-    let state = converge(&start(provider(Stored::<Pool>(|pool| pool))).await, &[(json!({}), Create)]).await;
+    let state = converge(&start(provider(EchoResource::<Pool>(|pool| pool))).await, &[(json!({}), Create)]).await;
     assert_eq!(to_json(&state.value), json!({"size": 1, "tags": {}, "zones": ["a", "b"]}));
 }
 
@@ -179,7 +179,7 @@ async fn nested_attribute_uses_its_prior_state() {
     }
     let server = |service| Service { weights: Weights { passing: 1 }.into(), revision: 1.into(), ..service };
     let steps = [(json!({}), Create), (json!({}), NoOp), (json!({"note": "edited"}), Update)];
-    converge(&start(provider(Stored(server))).await, &steps).await;
+    converge(&start(provider(EchoResource(server))).await, &steps).await;
 }
 
 #[derive(Model, PartialEq, Eq, PartialOrd, Ord)]
@@ -215,7 +215,7 @@ fn normalize(model: Spellings) -> Spellings {
 
 #[tokio::test]
 async fn equivalent_values_are_not_changes() {
-    let host = start(provider(Stored(normalize))).await;
+    let host = start(provider(EchoResource(normalize))).await;
     for (name, [first, same, other], action) in [
         ("policy", [json!(r#"{"a": 1.0, "b": 2}"#), json!(r#"{"b":2,"a":1}"#), json!(r#"{"a": "1", "b": 2}"#)], Update),
         ("name", [json!("Web"), json!("WEB"), json!("Other")], Replace),

@@ -66,7 +66,7 @@ struct Settings {
     retries: u8,
 }
 
-async fn errors<M: Model>(written: serde_json::Value, describe: fn(M) -> String) -> String {
+async fn configure_errors<M: Model>(written: serde_json::Value, describe: fn(M) -> String) -> String {
     let configure =
         move |request: ConfigureRequest<M>| std::future::ready(Err::<(), _>(describe(request.config).into()));
     let host = start(ProviderBuilder::new("test").configured_by(configure)).await;
@@ -76,9 +76,9 @@ async fn errors<M: Model>(written: serde_json::Value, describe: fn(M) -> String)
 #[tokio::test]
 async fn environment_supplies_redacted_settings() {
     let describe = |settings: Settings| format!("{} {}", settings.token.expose(), settings.retries);
-    assert_eq!(errors(json!({}), describe).await, "(sensitive) 3");
+    assert_eq!(configure_errors(json!({}), describe).await, "(sensitive) 3");
     let length = |settings: Settings| settings.token.expose().len().to_string();
-    assert_eq!(errors(json!({"token": "given"}), length).await, "5");
+    assert_eq!(configure_errors(json!({"token": "given"}), length).await, "5");
     let block = Settings::schema(0).block;
     assert!(block.attributes.iter().all(|attribute| attribute.optional && !attribute.computed));
 }
@@ -94,7 +94,7 @@ async fn environment_values_are_validated() {
         #[tf(env = "CARGO_MANIFEST_DIR", one_of = ["eu"])]
         region: Option<String>,
     }
-    let errors = |written| errors(written, |_: Invalid| String::new());
+    let errors = |written| configure_errors(written, |_: Invalid| String::new());
     assert!(errors(json!({"port": 1})).await.ends_with("or the environment variable TEST_UNSET."));
     assert!(errors(json!({"url": "a"})).await.ends_with("CARGO_MANIFEST_DIR sets \"port\", so it must be a number."));
     let expected = r#""region" must be one of "eu". The value is from the environment variable CARGO_MANIFEST_DIR."#;

@@ -4,7 +4,7 @@ use denobridge_framework::model::{DurationString, JsonString};
 use denobridge_framework::prelude::*;
 use serde_json::json;
 
-use crate::{Stored, config, provider, start};
+use crate::{EchoResource, config, provider, start};
 
 #[derive(Model, Debug, PartialEq)]
 enum Access {
@@ -48,7 +48,7 @@ struct Thing {
 }
 
 async fn messages<M: Model>(written: &serde_json::Value) -> String {
-    let host = start(provider(Stored::<M>(|model| model))).await;
+    let host = start(provider(EchoResource::<M>(|model| model))).await;
     let resource = host.resource("test_thing", "one").unwrap();
     let report = resource.validate(&resource.config(&config(written)).unwrap()).await.report;
     report.diagnostics.iter().map(|diagnostic| diagnostic.detail.as_str()).collect()

@@ -20,15 +20,15 @@ use futures::executor::block_on;
 const TYPE: &str = "fuzz_thing";
 
 /// The schema version. There is an upgrade step from version 1 but not from 0.
-const CURRENT: i64 = 2;
+const CURRENT_VERSION: i64 = 2;
 
 static PROVIDER: LazyLock<Arc<dyn Provider>> = LazyLock::new(|| {
-    let built = ProviderBuilder::new("fuzz").resource(TYPE, Box::new(Thing)).build();
+    let built = ProviderBuilder::new("fuzz").resource(TYPE, Box::new(TestResource)).build();
     Arc::new(built.unwrap())
 });
 
 /// A resource with attributes of every shape.
-struct Thing;
+struct TestResource;
 
 fn attribute(name: &str, ty: Type, change: impl FnOnce(&mut Attribute)) -> Attribute {
     let mut attribute = Attribute::new(name, ty);
@@ -68,11 +68,11 @@ fn schema() -> Schema {
         block("step", Nesting::List, Type::Number),
         block("one", Nesting::Single, Type::String),
     ];
-    Schema { version: CURRENT, block: Block { attributes, blocks, ..Block::default() } }
+    Schema { version: CURRENT_VERSION, block: Block { attributes, blocks, ..Block::default() } }
 }
 
 #[async_trait]
-impl ErasedResource for Thing {
+impl ErasedResource for TestResource {
     fn schema(&self) -> Schema {
         schema()
     }
@@ -129,15 +129,15 @@ pub fn raw_state(data: &[u8]) {
         let state = response.upgraded_state.decode(&block.implied_type()).unwrap().without_marks_deep();
         assert!(!state.is_null(), "neither a state nor an error");
         assert_eq!(rules::upgraded_state(&block, &state), []);
-        assert!(version == 1 || version == CURRENT, "no upgrade path exists from version {version}");
+        assert!(version == 1 || version == CURRENT_VERSION, "no upgrade path exists from version {version}");
     }
     let request = UpgradeResourceIdentityRequest { type_name: TYPE.into(), version, raw_identity: raw };
-    identity(&block_on(PROVIDER.upgrade_resource_identity(&Call::new(), request)).unwrap());
+    check_identity(&block_on(PROVIDER.upgrade_resource_identity(&Call::new(), request)).unwrap());
 }
 
-fn identity(response: &UpgradeResourceIdentityResponse) {
+fn check_identity(response: &UpgradeResourceIdentityResponse) {
     if !response.diagnostics.has_errors() {
-        let schema = Thing.identity_schema().unwrap();
+        let schema = TestResource.identity_schema().unwrap();
         let identity = response.upgraded_identity.decode(&schema.implied_type()).unwrap();
         assert_eq!(rules::identity_result(&schema, &identity, false), []);
     }

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use serde_json::{Map, Value as Json};
 
-use super::document::{Kind, Member, Table, Value};
-use super::error::{Fault, Faults};
+use super::document::{Kind, Table, TableEntry, Value};
+use super::error::{ConfigurationErrorKind, ErrorCollector};
 use super::{
     ConfigurationFile, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, Dynamic, FailMode, Integration, MAXIMUM_TIMEOUT,
     Program, Values, duration, permissions, scope,
@@ -17,10 +17,10 @@ use super::{
 use crate::Hook;
 
 /// The top-level keys.
-const OF_FILE: &[&str] = &["integration", "report"];
+const FILE_KEYS: &[&str] = &["integration", "report"];
 
 /// The keys of an integration.
-const OF_INTEGRATION: &[&str] = &[
+const INTEGRATION_KEYS: &[&str] = &[
     "name",
     "command",
     "script",
@@ -40,53 +40,58 @@ const OF_INTEGRATION: &[&str] = &[
 ];
 
 /// The keys of the `report` table.
-const OF_REPORT: &[&str] = &["directory", "values"];
+const REPORT_KEYS: &[&str] = &["directory", "values"];
 
 /// The keys of the `scope` table.
-const OF_SCOPE: &[&str] = &["providers"];
+const SCOPE_KEYS: &[&str] = &["providers"];
 
 /// Decodes a document. `directory` contains its file.
-pub(super) fn decode(table: &Table, directory: &Path, faults: &mut Faults) -> ConfigurationFile {
+pub(super) fn decode(table: &Table, directory: &Path, faults: &mut ErrorCollector) -> ConfigurationFile {
     let mut file = ConfigurationFile::default();
     let mut names: BTreeMap<String, usize> = BTreeMap::new();
     for member in &table.members {
         match member.key.as_str() {
             "integration" => {
-                for value in list(member, "integration", faults) {
+                for value in expect_list(member, "integration", faults) {
                     let integration = decode_integration(value, directory, &mut names, faults);
                     file.configuration.integrations.extend(integration.map(Arc::new));
                 }
             }
             "report" => decode_report(member, directory, &mut file, faults),
-            _ => unknown(member, "the file", OF_FILE, faults),
+            _ => report_unknown_key(member, "the file", FILE_KEYS, faults),
         }
     }
     file
 }
 
 /// Decodes `report`, which is either a directory or a table.
-fn decode_report(member: &Member, base: &Path, file: &mut ConfigurationFile, faults: &mut Faults) {
+fn decode_report(member: &TableEntry, base: &Path, file: &mut ConfigurationFile, faults: &mut ErrorCollector) {
     let table = match &member.value.kind {
         Kind::Table(table) => table,
-        Kind::Text(directory) => {
+        Kind::String(directory) => {
             file.configuration.report = Some(base.join(directory));
             return;
         }
-        _ => return faults.add_type(member.line, "report", "a directory or a table", &member.value),
+        _ => return faults.add_type_mismatch(member.line, "report", "a directory or a table", &member.value),
     };
     for setting in &table.members {
         let what = format!("report.{}", setting.key);
         match setting.key.as_str() {
-            "directory" => file.configuration.report = text(setting, &what, faults).map(|path| base.join(path)),
+            "directory" => {
+                file.configuration.report = expect_string(setting, &what, faults).map(|path| base.join(path))
+            }
             "values" => {
                 let choices = &[("none", Values::None), ("redacted", Values::Redacted)];
-                file.report.values = Some(choice(setting, what, choices, &["none", "redacted"], faults));
+                file.report.values = Some(decode_choice(setting, what, choices, &["none", "redacted"], faults));
             }
-            _ => unknown(setting, "report", OF_REPORT, faults),
+            _ => report_unknown_key(setting, "report", REPORT_KEYS, faults),
         }
     }
     if !table.members.iter().any(|setting| setting.key == "directory") {
-        faults.add(member.line, Fault::Type { what: "report.directory".into(), expected: "set", found: "omitted" });
+        faults.add(
+            member.line,
+            ConfigurationErrorKind::Type { what: "report.directory".into(), expected: "set", found: "omitted" },
+        );
     }
 }
 
@@ -95,10 +100,10 @@ fn decode_integration(
     value: &Value,
     directory: &Path,
     names: &mut BTreeMap<String, usize>,
-    faults: &mut Faults,
+    faults: &mut ErrorCollector,
 ) -> Option<Integration> {
     let Kind::Table(table) = &value.kind else {
-        faults.add_type(value.line, "an integration", "a table", value);
+        faults.add_type_mismatch(value.line, "an integration", "a table", value);
         return None;
     };
     let (name, line) = decode_name(table, value.line, faults);
@@ -108,7 +113,7 @@ fn decode_integration(
                 place.insert(line);
             }
             Entry::Occupied(first) => {
-                faults.add(line, Fault::DuplicateName { name: name.to_owned(), first: *first.get() });
+                faults.add(line, ConfigurationErrorKind::DuplicateName { name: name.to_owned(), first: *first.get() });
             }
         }
     }
@@ -116,24 +121,24 @@ fn decode_integration(
     let mut decoder = Decoder { called, faults };
     let mut integration = Integration::new(name.unwrap_or_default(), Program::Command(Vec::new()), directory);
     for member in &table.members {
-        decoder.decode_member(member, &mut integration);
+        decoder.decode_field(member, &mut integration);
     }
     integration.program = decoder.decode_program(table, line)?;
     name.map(|_| integration)
 }
 
-fn decode_name<'t>(table: &'t Table, line: usize, faults: &mut Faults) -> (Option<&'t str>, usize) {
+fn decode_name<'t>(table: &'t Table, line: usize, faults: &mut ErrorCollector) -> (Option<&'t str>, usize) {
     let Some(member) = table.members.iter().find(|member| member.key == "name") else {
-        faults.add(line, Fault::NoName);
+        faults.add(line, ConfigurationErrorKind::NoName);
         return (None, line);
     };
-    let Kind::Text(name) = &member.value.kind else {
-        faults.add_type(member.line, "`name`", "a string", &member.value);
+    let Kind::String(name) = &member.value.kind else {
+        faults.add_type_mismatch(member.line, "`name`", "a string", &member.value);
         return (None, member.line);
     };
     let is_usable = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
     if name.is_empty() || name.len() > 64 || !name.chars().all(is_usable) {
-        faults.add(member.line, Fault::BadName(name.clone()));
+        faults.add(member.line, ConfigurationErrorKind::BadName(name.clone()));
         return (None, member.line);
     }
     (Some(name), member.line)
@@ -142,20 +147,20 @@ fn decode_name<'t>(table: &'t Table, line: usize, faults: &mut Faults) -> (Optio
 struct Decoder<'f> {
     /// The integration's name in error messages.
     called: String,
-    faults: &'f mut Faults,
+    faults: &'f mut ErrorCollector,
 }
 
-impl Faults {
+impl ErrorCollector {
     /// Records a type mismatch, unless the value already has an error.
-    fn add_type(&mut self, line: usize, what: impl Into<String>, expected: &'static str, found: &Value) {
-        if found.kind != Kind::Refused {
-            self.add(line, Fault::Type { what: what.into(), expected, found: found.described() });
+    fn add_type_mismatch(&mut self, line: usize, what: impl Into<String>, expected: &'static str, found: &Value) {
+        if found.kind != Kind::Invalid {
+            self.add(line, ConfigurationErrorKind::Type { what: what.into(), expected, found: found.type_name() });
         }
     }
 }
 
 impl Decoder<'_> {
-    fn decode_member(&mut self, member: &Member, integration: &mut Integration) {
+    fn decode_field(&mut self, member: &TableEntry, integration: &mut Integration) {
         let what = format!("`{}` for {}", member.key, self.called);
         match member.key.as_str() {
             // Decoded separately.
@@ -165,23 +170,23 @@ impl Decoder<'_> {
             "give_up_after" => integration.give_up_after = self.decode_count(member, &what),
             "fail_mode" => {
                 let choices = &[("soft", FailMode::Soft), ("hard", FailMode::Hard)];
-                integration.fail_mode = choice(member, what, choices, &["soft", "hard"], self.faults);
+                integration.fail_mode = decode_choice(member, what, choices, &["soft", "hard"], self.faults);
             }
             "values" => {
                 let choices = &[("none", Values::None), ("redacted", Values::Redacted), ("full", Values::Full)];
-                integration.values = choice(member, what, choices, &["none", "redacted", "full"], self.faults);
+                integration.values = decode_choice(member, what, choices, &["none", "redacted", "full"], self.faults);
             }
             "dynamic" => {
                 let choices = &[("walk", Dynamic::Walk), ("omit", Dynamic::Omit)];
-                integration.dynamic = choice(member, what, choices, &["walk", "omit"], self.faults);
+                integration.dynamic = decode_choice(member, what, choices, &["walk", "omit"], self.faults);
             }
             "scope" => integration.providers = self.decode_scope(member, &what),
             "env" => integration.environment.set = self.decode_variables(member, &what),
-            "inherit_env" => integration.environment.only = texts(member, &what, self.faults),
-            "attributes" => integration.attributes = texts(member, &what, self.faults),
-            "replan_events" => integration.replan_events = self.decode_flag(member, &what),
+            "inherit_env" => integration.environment.only = expect_strings(member, &what, self.faults),
+            "attributes" => integration.attributes = expect_strings(member, &what, self.faults),
+            "replan_events" => integration.replan_events = self.decode_bool(member, &what),
             "settings" => integration.settings = self.decode_settings(member, &what),
-            _ => unknown(member, &self.called, OF_INTEGRATION, self.faults),
+            _ => report_unknown_key(member, &self.called, INTEGRATION_KEYS, self.faults),
         }
     }
 
@@ -190,53 +195,55 @@ impl Decoder<'_> {
         let permissions = find("permissions");
         match (find("command"), find("script")) {
             (None, None) => {
-                self.faults.add(line, Fault::NoProgram(self.called.clone()));
+                self.faults.add(line, ConfigurationErrorKind::NoProgram(self.called.clone()));
                 None
             }
             (Some(_), Some(script)) => {
-                self.faults.add(script.line, Fault::TwoPrograms(self.called.clone()));
+                self.faults.add(script.line, ConfigurationErrorKind::TwoPrograms(self.called.clone()));
                 None
             }
             (Some(command), None) => {
                 if let Some(permissions) = permissions {
-                    self.faults.add(permissions.line, Fault::PermissionsOfCommand(self.called.clone()));
+                    self.faults
+                        .add(permissions.line, ConfigurationErrorKind::PermissionsOfCommand(self.called.clone()));
                 }
-                let words = texts(command, &format!("`command` for {}", self.called), self.faults)?;
+                let words = expect_strings(command, &format!("`command` for {}", self.called), self.faults)?;
                 let is_empty = words.first().is_none_or(String::is_empty);
-                self.unless_empty(command, "command", is_empty).then_some(Program::Command(words))
+                self.check_non_empty(command, "command", is_empty).then_some(Program::Command(words))
             }
             (None, Some(member)) => {
-                let script = text(member, &format!("`script` for {}", self.called), self.faults)?;
+                let script = expect_string(member, &format!("`script` for {}", self.called), self.faults)?;
                 let permissions = self.decode_permissions(permissions);
-                let is_script = self.unless_empty(member, "script", script.is_empty());
+                let is_script = self.check_non_empty(member, "script", script.is_empty());
                 is_script.then_some(Program::Script { script, permissions })
             }
         }
     }
 
-    fn unless_empty(&mut self, member: &Member, what: &'static str, is_empty: bool) -> bool {
+    fn check_non_empty(&mut self, member: &TableEntry, what: &'static str, is_empty: bool) -> bool {
         if is_empty {
-            self.faults.add(member.line, Fault::EmptyProgram { integration: self.called.clone(), what });
+            self.faults
+                .add(member.line, ConfigurationErrorKind::EmptyProgram { integration: self.called.clone(), what });
         }
         !is_empty
     }
 
     /// Scripts have no permissions by default.
-    fn decode_permissions(&mut self, member: Option<&Member>) -> Json {
+    fn decode_permissions(&mut self, member: Option<&TableEntry>) -> Json {
         let Some(member) = member else { return Json::String(permissions::NONE.to_owned()) };
         let written = member.value.to_json();
-        if !permissions::are_well_formed(&written) {
-            self.faults.add(member.line, Fault::BadPermissions(self.called.clone()));
+        if !permissions::is_well_formed(&written) {
+            self.faults.add(member.line, ConfigurationErrorKind::BadPermissions(self.called.clone()));
         }
         written
     }
 
-    fn decode_hooks(&mut self, member: &Member, what: &str) -> Option<BTreeSet<Hook>> {
+    fn decode_hooks(&mut self, member: &TableEntry, what: &str) -> Option<BTreeSet<Hook>> {
         let mut hooks = BTreeSet::new();
-        let values = list(member, what, self.faults);
+        let values = expect_list(member, what, self.faults);
         for value in values {
-            let Kind::Text(name) = &value.kind else {
-                self.faults.add_type(value.line, format!("each element in {what}"), "a string", value);
+            let Kind::String(name) = &value.kind else {
+                self.faults.add_type_mismatch(value.line, format!("each element in {what}"), "a string", value);
                 continue;
             };
             match Hook::parse(name) {
@@ -244,7 +251,8 @@ impl Decoder<'_> {
                     hooks.insert(hook);
                 }
                 None => {
-                    let fault = Fault::UnknownHook { integration: self.called.clone(), hook: name.clone() };
+                    let fault =
+                        ConfigurationErrorKind::UnknownHook { integration: self.called.clone(), hook: name.clone() };
                     self.faults.add(value.line, fault);
                 }
             }
@@ -254,139 +262,147 @@ impl Decoder<'_> {
                 "`hooks` for {} is empty, so the integration would never run\nhint: remove `hooks` to allow all hooks",
                 self.called
             );
-            self.faults.add(member.line, Fault::EmptyList(text));
+            self.faults.add(member.line, ConfigurationErrorKind::EmptyList(text));
         }
         Some(hooks)
     }
 
-    fn decode_timeout(&mut self, member: &Member, what: &str) -> Duration {
-        let Some(text) = text(member, what, self.faults) else { return DEFAULT_TIMEOUT };
+    fn decode_timeout(&mut self, member: &TableEntry, what: &str) -> Duration {
+        let Some(text) = expect_string(member, what, self.faults) else { return DEFAULT_TIMEOUT };
         let integration = self.called.clone();
         match duration::parse(&text) {
             Ok(timeout) if timeout <= MAXIMUM_TIMEOUT => return timeout,
-            Ok(_) => self.faults.add(member.line, Fault::LongTimeout { integration }),
-            Err(reason) => self.faults.add(member.line, Fault::BadDuration { integration, text, reason }),
+            Ok(_) => self.faults.add(member.line, ConfigurationErrorKind::LongTimeout { integration }),
+            Err(reason) => {
+                self.faults.add(member.line, ConfigurationErrorKind::BadDuration { integration, text, reason })
+            }
         }
         DEFAULT_TIMEOUT
     }
 
-    fn decode_count(&mut self, member: &Member, what: &str) -> u32 {
+    fn decode_count(&mut self, member: &TableEntry, what: &str) -> u32 {
         let Kind::Number(number) = &member.value.kind else {
-            self.faults.add_type(member.line, what, "a number", &member.value);
+            self.faults.add_type_mismatch(member.line, what, "a number", &member.value);
             return DEFAULT_GIVE_UP_AFTER;
         };
         number.as_u64().and_then(|number| number.try_into().ok()).unwrap_or_else(|| {
-            self.faults.add(member.line, Fault::BadCount { what: what.to_owned(), found: number.to_string() });
+            self.faults.add(
+                member.line,
+                ConfigurationErrorKind::BadCount { what: what.to_owned(), found: number.to_string() },
+            );
             DEFAULT_GIVE_UP_AFTER
         })
     }
 
-    fn decode_scope(&mut self, member: &Member, what: &str) -> Vec<String> {
+    fn decode_scope(&mut self, member: &TableEntry, what: &str) -> Vec<String> {
         let mut providers = Vec::new();
-        let Some(table) = self.table(member, what) else { return providers };
+        let Some(table) = self.expect_table(member, what) else { return providers };
         for inner in &table.members {
             if inner.key != "providers" {
-                unknown(inner, what, OF_SCOPE, self.faults);
+                report_unknown_key(inner, what, SCOPE_KEYS, self.faults);
                 continue;
             }
-            for provider in
-                texts(inner, &format!("`scope.providers` for {}", self.called), self.faults).unwrap_or_default()
+            for provider in expect_strings(inner, &format!("`scope.providers` for {}", self.called), self.faults)
+                .unwrap_or_default()
             {
-                if scope::is_provider(&provider) {
+                if scope::is_valid_provider(&provider) {
                     providers.push(provider);
                 } else {
                     let integration = self.called.clone();
-                    self.faults.add(inner.value.line, Fault::BadProvider { integration, provider });
+                    self.faults.add(inner.value.line, ConfigurationErrorKind::BadProvider { integration, provider });
                 }
             }
         }
         providers
     }
 
-    fn decode_variables(&mut self, member: &Member, what: &str) -> BTreeMap<String, String> {
+    fn decode_variables(&mut self, member: &TableEntry, what: &str) -> BTreeMap<String, String> {
         let mut variables = BTreeMap::new();
-        let Some(table) = self.table(member, what) else { return variables };
+        let Some(table) = self.expect_table(member, what) else { return variables };
         for inner in &table.members {
             if inner.key.is_empty() || inner.key.contains(['=', '\0']) {
-                self.faults.add(inner.line, Fault::BadVariable(inner.key.clone()));
-            } else if let Some(value) = text(inner, &format!("`{}` in {what}", inner.key), self.faults) {
+                self.faults.add(inner.line, ConfigurationErrorKind::BadVariable(inner.key.clone()));
+            } else if let Some(value) = expect_string(inner, &format!("`{}` in {what}", inner.key), self.faults) {
                 variables.insert(inner.key.clone(), value);
             }
         }
         variables
     }
 
-    fn decode_flag(&mut self, member: &Member, what: &str) -> bool {
-        if let Kind::Flag(flag) = member.value.kind {
+    fn decode_bool(&mut self, member: &TableEntry, what: &str) -> bool {
+        if let Kind::Bool(flag) = member.value.kind {
             return flag;
         }
-        self.faults.add_type(member.line, what, "a boolean", &member.value);
+        self.faults.add_type_mismatch(member.line, what, "a boolean", &member.value);
         false
     }
 
-    fn decode_settings(&mut self, member: &Member, what: &str) -> Map<String, Json> {
-        self.table(member, what).map(Table::to_json).unwrap_or_default()
+    fn decode_settings(&mut self, member: &TableEntry, what: &str) -> Map<String, Json> {
+        self.expect_table(member, what).map(Table::to_json).unwrap_or_default()
     }
 
-    fn table<'t>(&mut self, member: &'t Member, what: &str) -> Option<&'t Table> {
+    fn expect_table<'t>(&mut self, member: &'t TableEntry, what: &str) -> Option<&'t Table> {
         if let Kind::Table(table) = &member.value.kind {
             return Some(table);
         }
-        self.faults.add_type(member.line, what, "a table", &member.value);
+        self.faults.add_type_mismatch(member.line, what, "a table", &member.value);
         None
     }
 }
 
-fn unknown(member: &Member, within: &str, known: &'static [&'static str], faults: &mut Faults) {
-    faults.add(member.line, Fault::UnknownKey { key: member.key.clone(), within: within.to_owned(), known });
+fn report_unknown_key(member: &TableEntry, within: &str, known: &'static [&'static str], faults: &mut ErrorCollector) {
+    faults.add(
+        member.line,
+        ConfigurationErrorKind::UnknownKey { key: member.key.clone(), within: within.to_owned(), known },
+    );
 }
 
-fn text(member: &Member, what: &str, faults: &mut Faults) -> Option<String> {
-    if let Kind::Text(text) = &member.value.kind {
+fn expect_string(member: &TableEntry, what: &str, faults: &mut ErrorCollector) -> Option<String> {
+    if let Kind::String(text) = &member.value.kind {
         return Some(text.clone());
     }
-    faults.add_type(member.line, what, "a string", &member.value);
+    faults.add_type_mismatch(member.line, what, "a string", &member.value);
     None
 }
 
 /// Returns a list's elements. Records an error for any other type.
-fn list<'t>(member: &'t Member, what: &str, faults: &mut Faults) -> &'t [Value] {
+fn expect_list<'t>(member: &'t TableEntry, what: &str, faults: &mut ErrorCollector) -> &'t [Value] {
     if let Kind::List(values) = &member.value.kind {
         return values;
     }
-    faults.add_type(member.line, what, "a list", &member.value);
+    faults.add_type_mismatch(member.line, what, "a list", &member.value);
     &[]
 }
 
 /// Returns `None` unless the value is a list of strings.
-fn texts(member: &Member, what: &str, faults: &mut Faults) -> Option<Vec<String>> {
+fn expect_strings(member: &TableEntry, what: &str, faults: &mut ErrorCollector) -> Option<Vec<String>> {
     let Kind::List(values) = &member.value.kind else {
-        faults.add_type(member.line, what, "a list of strings", &member.value);
+        faults.add_type_mismatch(member.line, what, "a list of strings", &member.value);
         return None;
     };
     let mut texts = Some(Vec::new());
     for value in values {
-        if let Kind::Text(text) = &value.kind {
+        if let Kind::String(text) = &value.kind {
             texts.iter_mut().for_each(|texts| texts.push(text.clone()));
         } else {
-            faults.add_type(value.line, format!("each element in {what}"), "a string", value);
+            faults.add_type_mismatch(value.line, format!("each element in {what}"), "a string", value);
             texts = None;
         }
     }
     texts
 }
 
-fn choice<T: Copy + Default>(
-    member: &Member,
+fn decode_choice<T: Copy + Default>(
+    member: &TableEntry,
     what: String,
     choices: &[(&str, T)],
     allowed: &'static [&'static str],
-    faults: &mut Faults,
+    faults: &mut ErrorCollector,
 ) -> T {
-    let Some(found) = text(member, &what, faults) else { return T::default() };
+    let Some(found) = expect_string(member, &what, faults) else { return T::default() };
     if let Some((_, chosen)) = choices.iter().find(|(name, _)| *name == found) {
         return *chosen;
     }
-    faults.add(member.line, Fault::BadChoice { what, allowed, found });
+    faults.add(member.line, ConfigurationErrorKind::BadChoice { what, allowed, found });
     T::default()
 }

@@ -14,7 +14,7 @@ pub const VARIABLE: &str = "DENOBRIDGE_INTEGRATIONS";
 pub const GATE: &str = "TF_EXPERIMENT_integration_sdk";
 
 /// The file name without its extension.
-const STEM: &str = "integrations";
+const FILE_STEM: &str = "integrations";
 
 /// The result of a [`Search`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl Search<'_> {
         let is_open = (self.variable)(GATE).is_some_and(|value| value == "1");
         let folders = self.working_directory.ancestors().map(Path::to_path_buf).chain(self.user_directory());
         for folder in folders {
-            match in_folder(&folder) {
+            match find_in_folder(&folder) {
                 Ok(None) => {}
                 Ok(Some(path)) if is_open => return Ok(Discovery::File(path)),
                 Ok(Some(path)) => return Ok(Discovery::Gated(path)),
@@ -94,8 +94,8 @@ impl Search<'_> {
     }
 }
 
-fn in_folder(folder: &Path) -> Result<Option<PathBuf>, SeveralFiles> {
-    let names = Syntax::ALL.iter().map(|(end, _)| format!("{STEM}.{end}"));
+fn find_in_folder(folder: &Path) -> Result<Option<PathBuf>, SeveralFiles> {
+    let names = Syntax::ALL.iter().map(|(end, _)| format!("{FILE_STEM}.{end}"));
     let mut files: Vec<String> = names.filter(|name| folder.join(name).is_file()).collect();
     match files.len() {
         0 | 1 => Ok(files.pop().map(|name| folder.join(name))),
@@ -110,12 +110,12 @@ mod tests {
     use super::*;
 
     /// A project in a user's home, with folders to put files into.
-    struct Home {
+    struct TestHome {
         folder: tempfile::TempDir,
     }
 
-    impl Home {
-        fn with(files: &[&str]) -> Self {
+    impl TestHome {
+        fn with_files(files: &[&str]) -> Self {
             let folder = tempfile::tempdir().unwrap();
             fs::create_dir_all(folder.path().join("project/module")).unwrap();
             for file in files {
@@ -141,12 +141,12 @@ mod tests {
         }
     }
 
-    const OPEN: (&str, &str) = (GATE, "1");
+    const GATE_ENABLED: (&str, &str) = (GATE, "1");
 
     #[test]
     fn discovered_file_requires_opt_in() {
-        let home = Home::with(&["project/integrations.toml"]);
-        assert_eq!(home.find(&[OPEN], None), Ok(home.file("project/integrations.toml")));
+        let home = TestHome::with_files(&["project/integrations.toml"]);
+        assert_eq!(home.find(&[GATE_ENABLED], None), Ok(home.file("project/integrations.toml")));
         let gated = Discovery::Gated(home.folder.path().join("project/integrations.toml"));
         assert_eq!(home.find(&[], None), Ok(gated.clone()));
         assert_eq!(home.find(&[(GATE, "0")], None), Ok(gated));
@@ -154,26 +154,30 @@ mod tests {
 
     #[test]
     fn explicit_file_takes_precedence_without_opt_in() {
-        let home = Home::with(&["project/integrations.toml"]);
+        let home = TestHome::with_files(&["project/integrations.toml"]);
         assert_eq!(home.find(&[], Some("mine.json")), Ok(home.file("project/module/mine.json")));
         assert_eq!(home.find(&[(VARIABLE, "../ci.hcl")], Some("x.json")), Ok(home.file("project/module/../ci.hcl")));
-        assert_eq!(home.find(&[(VARIABLE, ""), OPEN], Some("mine.json")), Ok(Discovery::Nothing), "switched off");
+        assert_eq!(
+            home.find(&[(VARIABLE, ""), GATE_ENABLED], Some("mine.json")),
+            Ok(Discovery::Nothing),
+            "switched off"
+        );
     }
 
     #[test]
     #[cfg(all(unix, not(target_os = "macos")))]
     fn prefers_nearest_folder_over_user_directory() {
-        let home = Home::with(&["integrations.hcl", "settings/denobridge/integrations.json"]);
-        assert_eq!(home.find(&[OPEN], None), Ok(home.file("integrations.hcl")));
-        let home = Home::with(&["settings/denobridge/integrations.json"]);
-        assert_eq!(home.find(&[OPEN], None), Ok(home.file("settings/denobridge/integrations.json")));
-        assert_eq!(Home::with(&[]).find(&[OPEN], None), Ok(Discovery::Nothing));
+        let home = TestHome::with_files(&["integrations.hcl", "settings/denobridge/integrations.json"]);
+        assert_eq!(home.find(&[GATE_ENABLED], None), Ok(home.file("integrations.hcl")));
+        let home = TestHome::with_files(&["settings/denobridge/integrations.json"]);
+        assert_eq!(home.find(&[GATE_ENABLED], None), Ok(home.file("settings/denobridge/integrations.json")));
+        assert_eq!(TestHome::with_files(&[]).find(&[GATE_ENABLED], None), Ok(Discovery::Nothing));
     }
 
     #[test]
     fn rejects_multiple_files_in_one_folder() {
-        let home = Home::with(&["project/integrations.toml", "project/integrations.hcl"]);
-        let error = home.find(&[OPEN], None).unwrap_err().to_string();
+        let home = TestHome::with_files(&["project/integrations.toml", "project/integrations.hcl"]);
+        let error = home.find(&[GATE_ENABLED], None).unwrap_err().to_string();
         insta::assert_snapshot!(error.replace(&home.folder.path().display().to_string(), "HOME").replace('\\', "/"));
         assert!(matches!(home.find(&[], None), Ok(Discovery::Gated(_))), "no trouble for who does not ask for it");
     }

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use serde_json::{Map, Number, Value as Json};
 
-use super::error::{Fault, Faults};
+use super::error::{ConfigurationErrorKind, ErrorCollector};
 use super::{hcl, json, toml};
 
 /// The maximum nesting depth, which prevents stack overflows. The parsers also have their own limits.
-const DEPTH: usize = 64;
+const MAX_DEPTH: usize = 64;
 
 /// A value and its line number.
 #[derive(Clone, Debug, PartialEq)]
@@ -23,10 +23,10 @@ pub(super) struct Value {
 pub(super) enum Kind {
     Null,
     /// An invalid value whose error is already recorded.
-    Refused,
-    Flag(bool),
+    Invalid,
+    Bool(bool),
     Number(Number),
-    Text(String),
+    String(String),
     List(Vec<Value>),
     Table(Table),
 }
@@ -34,12 +34,12 @@ pub(super) enum Kind {
 /// Entries in source order, if the format preserves it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Table {
-    pub(super) members: Vec<Member>,
+    pub(super) members: Vec<TableEntry>,
 }
 
 /// A table entry.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Member {
+pub(super) struct TableEntry {
     pub(super) key: String,
     /// The line of the key.
     pub(super) line: usize,
@@ -59,13 +59,13 @@ impl Syntax {
     pub(super) const ALL: [(&'static str, Self); 3] = [("toml", Self::Toml), ("json", Self::Json), ("hcl", Self::Hcl)];
 
     /// Selects a format by file extension.
-    pub(super) fn of(path: &Path) -> Option<Self> {
+    pub(super) fn from_path(path: &Path) -> Option<Self> {
         let extension = path.extension()?.to_str()?;
         Self::ALL.iter().find(|(name, _)| extension.eq_ignore_ascii_case(name)).map(|(_, syntax)| *syntax)
     }
 
     /// Parses a file. Returns `None` on a syntax error.
-    pub(super) fn read(self, text: &str, faults: &mut Faults) -> Option<Table> {
+    pub(super) fn parse(self, text: &str, faults: &mut ErrorCollector) -> Option<Table> {
         match self {
             Self::Toml => toml::read(text, faults),
             Self::Json => json::read(text, faults),
@@ -78,22 +78,22 @@ impl Value {
     /// Converts to JSON. Null table entries are omitted.
     pub(super) fn to_json(&self) -> Json {
         match &self.kind {
-            Kind::Null | Kind::Refused => Json::Null,
-            Kind::Flag(flag) => Json::Bool(*flag),
+            Kind::Null | Kind::Invalid => Json::Null,
+            Kind::Bool(flag) => Json::Bool(*flag),
             Kind::Number(number) => Json::Number(number.clone()),
-            Kind::Text(text) => Json::String(text.clone()),
+            Kind::String(text) => Json::String(text.clone()),
             Kind::List(values) => values.iter().map(Self::to_json).collect(),
             Kind::Table(table) => Json::Object(table.to_json()),
         }
     }
 
     /// The type name for error messages.
-    pub(super) fn described(&self) -> &'static str {
+    pub(super) fn type_name(&self) -> &'static str {
         match self.kind {
-            Kind::Null | Kind::Refused => "null",
-            Kind::Flag(_) => "a boolean",
+            Kind::Null | Kind::Invalid => "null",
+            Kind::Bool(_) => "a boolean",
             Kind::Number(_) => "a number",
-            Kind::Text(_) => "a string",
+            Kind::String(_) => "a string",
             Kind::List(_) => "a list",
             Kind::Table(_) => "a table",
         }
@@ -107,10 +107,10 @@ impl Table {
     }
 
     /// Adds an entry, or records a duplicate key error.
-    pub(super) fn add(&mut self, member: Member, faults: &mut Faults) {
+    pub(super) fn add(&mut self, member: TableEntry, faults: &mut ErrorCollector) {
         if let Some(first) = self.members.iter().find(|other| other.key == member.key) {
             let key = member.key.clone();
-            faults.add(member.line, Fault::Repeated { key, first: first.line });
+            faults.add(member.line, ConfigurationErrorKind::Repeated { key, first: first.line });
             return;
         }
         // In JSON and HCL, null means unset.
@@ -121,17 +121,17 @@ impl Table {
 }
 
 /// Maps byte offsets to line numbers.
-pub(super) struct Lines<'t> {
+pub(super) struct LineIndex<'t> {
     text: &'t str,
 }
 
-impl<'t> Lines<'t> {
-    pub(super) fn of(text: &'t str) -> Self {
+impl<'t> LineIndex<'t> {
+    pub(super) fn new(text: &'t str) -> Self {
         Self { text }
     }
 
     /// The one-based line that contains `offset`.
-    pub(super) fn at(&self, offset: usize) -> usize {
+    pub(super) fn line_at(&self, offset: usize) -> usize {
         let before = self.text.as_bytes().get(..offset).unwrap_or(self.text.as_bytes());
         before.iter().filter(|byte| **byte == b'\n').count() + 1
     }
@@ -145,9 +145,9 @@ impl Depth {
     pub(super) const TOP: Self = Self(0);
 
     /// Descends one level, or records an error at the depth limit.
-    pub(super) fn further(self, line: usize, faults: &mut Faults) -> Option<Self> {
-        if self.0 == DEPTH {
-            faults.add(line, Fault::TooDeep { limit: DEPTH });
+    pub(super) fn descend(self, line: usize, faults: &mut ErrorCollector) -> Option<Self> {
+        if self.0 == MAX_DEPTH {
+            faults.add(line, ConfigurationErrorKind::TooDeep { limit: MAX_DEPTH });
             return None;
         }
         Some(Self(self.0 + 1))

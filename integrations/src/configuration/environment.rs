@@ -9,7 +9,7 @@ use std::ffi::{OsStr, OsString};
 use super::Environment;
 
 /// Variables with these prefixes are not inherited.
-const PREFIXES: &[&str] = &[
+const BLOCKED_PREFIXES: &[&str] = &[
     // Terraform's input variables, which may be sensitive.
     "TF_VAR_",
     // Arguments that are added to every command, `-var` among them.
@@ -33,7 +33,7 @@ const PREFIXES: &[&str] = &[
 
 /// Variables that contain these substrings are not inherited, for example `AWS_SECRET_ACCESS_KEY`, `ARM_CLIENT_SECRET`,
 /// `GOOGLE_APPLICATION_CREDENTIALS` and `PGPASSWORD`.
-const PARTS: &[&str] = &[
+const BLOCKED_SUBSTRINGS: &[&str] = &[
     "SECRET",
     "PASSWORD",
     "PASSWD",
@@ -55,7 +55,7 @@ const PARTS: &[&str] = &[
 
 /// Variables that contain these whole words are not inherited, for example `GITHUB_TOKEN`, `AZURE_DEVOPS_EXT_PAT` and
 /// `CLIENT_JWT`.
-const WORDS: &[&str] = &["TOKEN", "TOKENS", "PAT", "JWT", "SAS", "AUTH"];
+const BLOCKED_WORDS: &[&str] = &["TOKEN", "TOKENS", "PAT", "JWT", "SAS", "AUTH"];
 
 impl Environment {
     /// Builds the child's environment from the parent's variables.
@@ -65,7 +65,7 @@ impl Environment {
             inherited.into_iter().filter(|(name, _)| self.is_inherited(name)).collect();
         for (name, value) in &self.set {
             // Variable names are case-insensitive on Windows.
-            variables.retain(|inherited, _| !is_same(inherited, name));
+            variables.retain(|inherited, _| !is_same_name(inherited, name));
             variables.insert(name.into(), value.into());
         }
         variables
@@ -74,29 +74,29 @@ impl Environment {
     /// An explicit allowlist overrides the default filter.
     fn is_inherited(&self, name: &OsStr) -> bool {
         match &self.only {
-            Some(only) => only.iter().any(|wanted| is_same(name, wanted)),
-            None => !belongs_to_others(name),
+            Some(only) => only.iter().any(|wanted| is_same_name(name, wanted)),
+            None => !is_sensitive_name(name),
         }
     }
 }
 
-fn is_same(one: &OsStr, other: &str) -> bool {
+fn is_same_name(one: &OsStr, other: &str) -> bool {
     one == other || (cfg!(windows) && one.eq_ignore_ascii_case(other))
 }
 
 /// Whether a variable's name suggests credentials or other private data.
-fn belongs_to_others(name: &OsStr) -> bool {
+fn is_sensitive_name(name: &OsStr) -> bool {
     let name = name.to_string_lossy().to_ascii_uppercase();
-    PREFIXES.iter().any(|prefix| name.starts_with(prefix))
-        || PARTS.iter().any(|part| name.contains(part))
-        || name.split('_').any(|word| WORDS.contains(&word))
+    BLOCKED_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+        || BLOCKED_SUBSTRINGS.iter().any(|part| name.contains(part))
+        || name.split('_').any(|word| BLOCKED_WORDS.contains(&word))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn given(environment: &Environment, inherited: &[&str]) -> Vec<String> {
+    fn resolved_variables(environment: &Environment, inherited: &[&str]) -> Vec<String> {
         let inherited = inherited.iter().filter_map(|pair| pair.split_once('='));
         let given = environment.of(inherited.map(|(name, value)| (name.into(), value.into())));
         given.iter().map(|(name, value)| format!("{}={}", name.to_string_lossy(), value.to_string_lossy())).collect()
@@ -141,17 +141,17 @@ mod tests {
         ];
         let others: Vec<String> = others.iter().map(|name| format!("{name}=canary")).collect();
         let others: Vec<&str> = others.iter().map(String::as_str).collect();
-        assert_eq!(given(&Environment::default(), &others), [""; 0]);
+        assert_eq!(resolved_variables(&Environment::default(), &others), [""; 0]);
     }
 
     #[test]
     fn explicit_variables_override_inherited_ones() {
         let usual = ["AWS_REGION=eu", "HOME=/home/me", "PATH=/bin", "PWD=/", "TF_WORKSPACE=w", "TOKENIZERS=1"];
-        assert_eq!(given(&Environment::default(), &usual), usual);
+        assert_eq!(resolved_variables(&Environment::default(), &usual), usual);
         let set = [("PATH", "/opt/bin"), ("VAULT_TOKEN", "mine")].map(|(name, value)| (name.into(), value.into()));
         let environment = Environment { set: set.into(), only: None };
         assert_eq!(
-            given(&environment, &["PATH=/bin", "VAULT_TOKEN=theirs", "HOME=/"]),
+            resolved_variables(&environment, &["PATH=/bin", "VAULT_TOKEN=theirs", "HOME=/"]),
             ["HOME=/", "PATH=/opt/bin", "VAULT_TOKEN=mine"]
         );
     }
@@ -160,10 +160,10 @@ mod tests {
     fn allowlist_overrides_default_filter() {
         let environment = Environment { only: Some(vec!["PATH".into(), "GITHUB_TOKEN".into()]), ..Default::default() };
         assert_eq!(
-            given(&environment, &["PATH=/bin", "HOME=/", "GITHUB_TOKEN=wanted", "PATHS=/"]),
+            resolved_variables(&environment, &["PATH=/bin", "HOME=/", "GITHUB_TOKEN=wanted", "PATHS=/"]),
             ["GITHUB_TOKEN=wanted", "PATH=/bin"]
         );
         let nothing = Environment { only: Some(Vec::new()), ..Default::default() };
-        assert_eq!(given(&nothing, &["PATH=/bin"]), [""; 0]);
+        assert_eq!(resolved_variables(&nothing, &["PATH=/bin"]), [""; 0]);
     }
 }

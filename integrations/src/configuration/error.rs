@@ -24,7 +24,7 @@ pub struct ConfigurationError {
     /// The one-based line, or `None` for an error about the whole file.
     pub line: Option<usize>,
     /// The cause.
-    pub fault: Fault,
+    pub fault: ConfigurationErrorKind,
 }
 
 impl fmt::Display for ConfigurationErrors {
@@ -43,7 +43,7 @@ impl fmt::Display for ConfigurationErrors {
 
 /// The cause of a [`ConfigurationError`].
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum Fault {
+pub enum ConfigurationErrorKind {
     /// The file cannot be read.
     #[error("failed to read the file: {0}")]
     Unreadable(String),
@@ -158,7 +158,7 @@ pub enum Fault {
         found: String,
     },
     /// A string is not one of the allowed values.
-    #[error("{what} must be {}, not {found:?}", quoted(allowed))]
+    #[error("{what} must be {}, not {found:?}", quote_alternatives(allowed))]
     BadChoice {
         /// The setting.
         what: String,
@@ -168,7 +168,7 @@ pub enum Fault {
         found: String,
     },
     /// An unknown hook.
-    #[error("unknown hook {hook:?} in {integration}, expected one of: {}", hooks())]
+    #[error("unknown hook {hook:?} in {integration}, expected one of: {}", hook_names())]
     UnknownHook {
         /// The integration.
         integration: String,
@@ -194,31 +194,31 @@ pub enum Fault {
     BadVariable(String),
 }
 
-fn quoted(words: &[&str]) -> String {
+fn quote_alternatives(words: &[&str]) -> String {
     let quoted: Vec<_> = words.iter().map(|word| format!("{word:?}")).collect();
     quoted.join(" or ")
 }
 
-fn hooks() -> String {
+fn hook_names() -> String {
     let names: Vec<_> = Hook::ALL.iter().map(|hook| hook.configured()).collect();
     names.join(", ")
 }
 
 /// The errors collected so far.
 #[derive(Debug, Default)]
-pub(super) struct Faults(Vec<ConfigurationError>);
+pub(super) struct ErrorCollector(Vec<ConfigurationError>);
 
-impl Faults {
-    pub(super) fn add(&mut self, line: usize, fault: Fault) {
+impl ErrorCollector {
+    pub(super) fn add(&mut self, line: usize, fault: ConfigurationErrorKind) {
         self.0.push(ConfigurationError { line: Some(line), fault });
     }
 
-    pub(super) fn add_about_the_file(&mut self, fault: Fault) {
+    pub(super) fn add_file_error(&mut self, fault: ConfigurationErrorKind) {
         self.0.push(ConfigurationError { line: None, fault });
     }
 
     /// Returns `read` if there are no errors.
-    pub(super) fn unless_any<T>(mut self, path: &Path, read: T) -> Result<T, ConfigurationErrors> {
+    pub(super) fn into_result<T>(mut self, path: &Path, read: T) -> Result<T, ConfigurationErrors> {
         if self.0.is_empty() {
             return Ok(read);
         }

@@ -6,40 +6,40 @@ use hcl_edit::structure::{Block, Body, Structure};
 use hcl_edit::template::{Element, HeredocTemplate};
 use hcl_edit::{Number, Span};
 
-use super::document::{Depth, Kind, Lines, Member, Table, Value};
-use super::error::{Fault, Faults};
+use super::document::{Depth, Kind, LineIndex, Table, TableEntry, Value};
+use super::error::{ConfigurationErrorKind, ErrorCollector};
 
 /// The optional enclosing blocks, outermost first.
-const AROUND: [&str; 2] = ["terraform", "integrations"];
+const ENCLOSING_BLOCKS: [&str; 2] = ["terraform", "integrations"];
 
 /// Produces the same tree as the other formats: an `integration` list of tables with a `name`.
-pub(super) fn read(text: &str, faults: &mut Faults) -> Option<Table> {
+pub(super) fn read(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
     let body = match hcl_edit::parser::parse_body(text) {
         Ok(body) => body,
         Err(error) => {
-            faults.add(error.location().line(), Fault::Syntax(error.message().to_owned()));
+            faults.add(error.location().line(), ConfigurationErrorKind::Syntax(error.message().to_owned()));
             return None;
         }
     };
-    let mut reader = Reader { lines: Lines::of(text), faults };
+    let mut reader = Reader { lines: LineIndex::new(text), faults };
     let (mut table, mut integrations) = (Table::default(), Vec::new());
-    reader.read_outer(&body, &AROUND, &mut table, &mut integrations);
+    reader.read_outer(&body, &ENCLOSING_BLOCKS, &mut table, &mut integrations);
     if let Some(first) = integrations.first() {
         let line = first.line;
         let value = Value { line, kind: Kind::List(integrations) };
-        table.add(Member { key: "integration".to_owned(), line, value }, faults);
+        table.add(TableEntry { key: "integration".to_owned(), line, value }, faults);
     }
     Some(table)
 }
 
 struct Reader<'t, 'f> {
-    lines: Lines<'t>,
-    faults: &'f mut Faults,
+    lines: LineIndex<'t>,
+    faults: &'f mut ErrorCollector,
 }
 
 impl Reader<'_, '_> {
     fn line(&self, of: &impl Span) -> usize {
-        self.lines.at(of.span().map_or(0, |span| span.start))
+        self.lines.line_at(of.span().map_or(0, |span| span.start))
     }
 
     /// Reads the levels above the integrations. `around` lists the enclosing blocks that are still allowed.
@@ -54,7 +54,8 @@ impl Reader<'_, '_> {
             };
             match around.iter().position(|name| *name == block.ident.as_str()) {
                 Some(_) if !block.labels.is_empty() => {
-                    let fault = Fault::Labels("`terraform` and `integrations` blocks do not accept labels");
+                    let fault =
+                        ConfigurationErrorKind::Labels("`terraform` and `integrations` blocks do not accept labels");
                     self.faults.add(self.line(&block.ident), fault);
                 }
                 Some(index) => {
@@ -72,13 +73,15 @@ impl Reader<'_, '_> {
         let [label] = block.labels.as_slice() else {
             self.faults.add(
                 line,
-                Fault::Labels("an `integration` block requires exactly one label: integration \"name\" { … }"),
+                ConfigurationErrorKind::Labels(
+                    "an `integration` block requires exactly one label: integration \"name\" { … }",
+                ),
             );
             return None;
         };
         let mut table = Table::default();
-        let name = Value { line, kind: Kind::Text(label.as_str().to_owned()) };
-        table.add(Member { key: "name".to_owned(), line, value: name }, self.faults);
+        let name = Value { line, kind: Kind::String(label.as_str().to_owned()) };
+        table.add(TableEntry { key: "name".to_owned(), line, value: name }, self.faults);
         self.read_body(&block.body, Depth::TOP, &mut table);
         Some(Value { line, kind: Kind::Table(table) })
     }
@@ -94,19 +97,23 @@ impl Reader<'_, '_> {
         let member = match structure {
             Structure::Attribute(attribute) => {
                 let line = self.line(&attribute.key);
-                Member { key: attribute.key.as_str().to_owned(), line, value: self.read_value(&attribute.value, depth) }
+                TableEntry {
+                    key: attribute.key.as_str().to_owned(),
+                    line,
+                    value: self.read_value(&attribute.value, depth),
+                }
             }
             Structure::Block(block) => {
                 let line = self.line(&block.ident);
                 if !block.labels.is_empty() {
-                    self.faults.add(line, Fault::Labels("only `integration` blocks accept labels"));
+                    self.faults.add(line, ConfigurationErrorKind::Labels("only `integration` blocks accept labels"));
                     return;
                 }
-                let Some(depth) = depth.further(line, self.faults) else { return };
+                let Some(depth) = depth.descend(line, self.faults) else { return };
                 let mut inner = Table::default();
                 self.read_body(&block.body, depth, &mut inner);
                 let value = Value { line, kind: Kind::Table(inner) };
-                Member { key: block.ident.as_str().to_owned(), line, value }
+                TableEntry { key: block.ident.as_str().to_owned(), line, value }
             }
         };
         table.add(member, self.faults);
@@ -114,30 +121,30 @@ impl Reader<'_, '_> {
 
     fn read_value(&mut self, expression: &Expression, depth: Depth) -> Value {
         let line = self.line(expression);
-        let Some(depth) = depth.further(line, self.faults) else { return Value { line, kind: Kind::Refused } };
+        let Some(depth) = depth.descend(line, self.faults) else { return Value { line, kind: Kind::Invalid } };
         let kind = match expression {
             Expression::Null(_) => Kind::Null,
-            Expression::Bool(flag) => Kind::Flag(*flag.value()),
+            Expression::Bool(flag) => Kind::Bool(*flag.value()),
             Expression::Number(number) => self.read_number(number.value(), line),
-            Expression::String(text) => Kind::Text(text.value().clone()),
+            Expression::String(text) => Kind::String(text.value().clone()),
             Expression::Array(array) => {
                 Kind::List(array.iter().map(|element| self.read_value(element, depth)).collect())
             }
             Expression::Object(object) => Kind::Table(self.read_object(object, depth)),
-            Expression::HeredocTemplate(template) => match text_of(template) {
-                Some(text) => Kind::Text(text),
-                None => self.refuse("a string interpolation", line),
+            Expression::HeredocTemplate(template) => match literal_text(template) {
+                Some(text) => Kind::String(text),
+                None => self.reject("a string interpolation", line),
             },
-            Expression::StringTemplate(_) => self.refuse("a string interpolation", line),
+            Expression::StringTemplate(_) => self.reject("a string interpolation", line),
             Expression::UnaryOp(operation) => match (operation.operator.value().as_str(), &operation.expr) {
                 ("-", Expression::Number(number)) => self.read_negative(number.value(), line),
-                _ => self.refuse("an operator", line),
+                _ => self.reject("an operator", line),
             },
             Expression::Parenthesis(inner) => return self.read_value(inner.inner(), depth),
-            Expression::Variable(_) | Expression::Traversal(_) => self.refuse("a reference", line),
-            Expression::FuncCall(_) => self.refuse("a function call", line),
-            Expression::Conditional(_) | Expression::BinaryOp(_) => self.refuse("an operator", line),
-            Expression::ForExpr(_) => self.refuse("a `for` expression", line),
+            Expression::Variable(_) | Expression::Traversal(_) => self.reject("a reference", line),
+            Expression::FuncCall(_) => self.reject("a function call", line),
+            Expression::Conditional(_) | Expression::BinaryOp(_) => self.reject("an operator", line),
+            Expression::ForExpr(_) => self.reject("a `for` expression", line),
         };
         Value { line, kind }
     }
@@ -149,19 +156,19 @@ impl Reader<'_, '_> {
                 ObjectKey::Ident(name) => (name.as_str().to_owned(), self.line(name)),
                 ObjectKey::Expression(Expression::String(name)) => (name.value().clone(), self.line(name)),
                 ObjectKey::Expression(other) => {
-                    self.refuse("a computed key", self.line(other));
+                    self.reject("a computed key", self.line(other));
                     continue;
                 }
             };
             let value = self.read_value(value.expr(), depth);
-            table.add(Member { key: name, line, value }, self.faults);
+            table.add(TableEntry { key: name, line, value }, self.faults);
         }
         table
     }
 
-    fn refuse(&mut self, what: &'static str, line: usize) -> Kind {
-        self.faults.add(line, Fault::NotLiteral(what));
-        Kind::Refused
+    fn reject(&mut self, what: &'static str, line: usize) -> Kind {
+        self.faults.add(line, ConfigurationErrorKind::NotLiteral(what));
+        Kind::Invalid
     }
 
     fn read_number(&mut self, number: &Number, line: usize) -> Kind {
@@ -169,8 +176,11 @@ impl Reader<'_, '_> {
         match whole.or_else(|| number.as_f64().and_then(serde_json::Number::from_f64)) {
             Some(number) => Kind::Number(number),
             None => {
-                self.faults.add(line, Fault::Syntax(format!("the number {number} cannot be represented in JSON")));
-                Kind::Refused
+                self.faults.add(
+                    line,
+                    ConfigurationErrorKind::Syntax(format!("the number {number} cannot be represented in JSON")),
+                );
+                Kind::Invalid
             }
         }
     }
@@ -181,7 +191,7 @@ impl Reader<'_, '_> {
 }
 
 /// Returns a template's text if it has no interpolations.
-fn text_of(template: &HeredocTemplate) -> Option<String> {
+fn literal_text(template: &HeredocTemplate) -> Option<String> {
     let mut template = template.clone();
     template.dedent();
     template.template.iter().map(|element| Element::as_literal(element).map(|text| text.value().as_str())).collect()

@@ -4,8 +4,8 @@ use jsonc_parser::ast::{Object, Value as Ast};
 use jsonc_parser::common::Ranged;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
-use super::document::{Depth, Kind, Lines, Member, Table, Value};
-use super::error::{Fault, Faults};
+use super::document::{Depth, Kind, LineIndex, Table, TableEntry, Value};
+use super::error::{ConfigurationErrorKind, ErrorCollector};
 
 /// Standard JSON with comments and trailing commas.
 const SYNTAX: ParseOptions = ParseOptions {
@@ -22,47 +22,48 @@ const SYNTAX: ParseOptions = ParseOptions {
 };
 
 /// Parses a JSON document.
-pub(super) fn read(text: &str, faults: &mut Faults) -> Option<Table> {
-    let lines = Lines::of(text);
+pub(super) fn read(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
+    let lines = LineIndex::new(text);
     let parsed = match parse_to_ast(text, &CollectOptions::default(), &SYNTAX) {
         Ok(parsed) => parsed,
         Err(error) => {
-            faults.add(error.line_display(), Fault::Syntax(error.kind().to_string()));
+            faults.add(error.line_display(), ConfigurationErrorKind::Syntax(error.kind().to_string()));
             return None;
         }
     };
     let Some(value) = parsed.value else {
-        faults.add(1, Fault::Syntax("the file is empty".to_owned()));
+        faults.add(1, ConfigurationErrorKind::Syntax("the file is empty".to_owned()));
         return None;
     };
     match value {
         Ast::Object(object) => Some(read_object(&object, &lines, Depth::TOP, faults)),
         other => {
-            let line = lines.at(other.range().start);
-            let found = read_value(&other, &lines, Depth::TOP, faults).described();
-            faults.add(line, Fault::Type { what: "the file".to_owned(), expected: "an object", found });
+            let line = lines.line_at(other.range().start);
+            let found = read_value(&other, &lines, Depth::TOP, faults).type_name();
+            faults
+                .add(line, ConfigurationErrorKind::Type { what: "the file".to_owned(), expected: "an object", found });
             None
         }
     }
 }
 
-fn read_object(object: &Object<'_>, lines: &Lines<'_>, depth: Depth, faults: &mut Faults) -> Table {
+fn read_object(object: &Object<'_>, lines: &LineIndex<'_>, depth: Depth, faults: &mut ErrorCollector) -> Table {
     let mut table = Table::default();
     for property in &object.properties {
         let value = read_value(&property.value, lines, depth, faults);
-        let (key, line) = (property.name.as_str().to_owned(), lines.at(property.range.start));
-        table.add(Member { key, line, value }, faults);
+        let (key, line) = (property.name.as_str().to_owned(), lines.line_at(property.range.start));
+        table.add(TableEntry { key, line, value }, faults);
     }
     table
 }
 
-fn read_value(value: &Ast<'_>, lines: &Lines<'_>, depth: Depth, faults: &mut Faults) -> Value {
-    let line = lines.at(value.range().start);
-    let Some(depth) = depth.further(line, faults) else { return Value { line, kind: Kind::Refused } };
+fn read_value(value: &Ast<'_>, lines: &LineIndex<'_>, depth: Depth, faults: &mut ErrorCollector) -> Value {
+    let line = lines.line_at(value.range().start);
+    let Some(depth) = depth.descend(line, faults) else { return Value { line, kind: Kind::Invalid } };
     let kind = match value {
-        Ast::StringLit(text) => Kind::Text(text.value.to_string()),
+        Ast::StringLit(text) => Kind::String(text.value.to_string()),
         Ast::NumberLit(number) => read_number(number.value, line, faults),
-        Ast::BooleanLit(flag) => Kind::Flag(flag.value),
+        Ast::BooleanLit(flag) => Kind::Bool(flag.value),
         Ast::Object(object) => Kind::Table(read_object(object, lines, depth, faults)),
         Ast::Array(array) => {
             Kind::List(array.elements.iter().map(|value| read_value(value, lines, depth, faults)).collect())
@@ -72,12 +73,12 @@ fn read_value(value: &Ast<'_>, lines: &Lines<'_>, depth: Depth, faults: &mut Fau
     Value { line, kind }
 }
 
-fn read_number(text: &str, line: usize, faults: &mut Faults) -> Kind {
+fn read_number(text: &str, line: usize, faults: &mut ErrorCollector) -> Kind {
     match text.parse() {
         Ok(number) => Kind::Number(number),
         Err(_) => {
-            faults.add(line, Fault::Syntax(format!("invalid JSON number {text}")));
-            Kind::Refused
+            faults.add(line, ConfigurationErrorKind::Syntax(format!("invalid JSON number {text}")));
+            Kind::Invalid
         }
     }
 }

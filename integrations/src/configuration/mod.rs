@@ -1,6 +1,6 @@
 //! The integration configuration file, in TOML, JSON or HCL.
 //!
-//! [`Search`] locates the file. [`Configuration::read`] parses it and reports all errors together.
+//! [`Search`] locates the file. [`Configuration::parse`] parses it and reports all errors together.
 
 mod decode;
 mod discovery;
@@ -24,13 +24,17 @@ use std::time::Duration;
 use serde_json::{Map, Value as Json};
 
 use self::document::Syntax;
-use self::error::Faults;
+use self::error::ErrorCollector;
 use crate::Hook;
 
 pub use self::discovery::{Discovery, GATE, Search, SeveralFiles, VARIABLE};
 pub use self::duration::BadDuration;
-pub use self::error::{ConfigurationError, ConfigurationErrors, Fault};
+pub use self::error::{ConfigurationError, ConfigurationErrorKind, ConfigurationErrors};
 pub(crate) use self::scope::matches as names_provider;
+
+// Released names.
+#[doc(hidden)]
+pub use self::ConfigurationErrorKind as Fault;
 
 /// The default timeout for each hook call.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -62,7 +66,7 @@ impl Configuration {
     /// Parses the text of a file.
     ///
     /// # Errors
-    /// As for [`read`](Self::read).
+    /// As for [`parse`](Self::parse).
     pub fn parse(path: &Path, text: &str) -> Result<Self, ConfigurationErrors> {
         ConfigurationFile::parse(path, text).map(|file| file.configuration)
     }
@@ -94,9 +98,9 @@ impl ConfigurationFile {
         match denobridge_process::user_file::read_text(path) {
             Ok(text) => Self::parse(path, &text),
             Err(error) => {
-                let mut faults = Faults::default();
-                faults.add_about_the_file(Fault::Unreadable(error.to_string()));
-                faults.unless_any(path, Self::default())
+                let mut faults = ErrorCollector::default();
+                faults.add_file_error(ConfigurationErrorKind::Unreadable(error.to_string()));
+                faults.into_result(path, Self::default())
             }
         }
     }
@@ -104,24 +108,24 @@ impl ConfigurationFile {
     /// Reads the text of a file.
     ///
     /// # Errors
-    /// As for [`read`](Self::read).
+    /// As for [`parse`](Self::parse).
     pub fn parse(path: &Path, text: &str) -> Result<Self, ConfigurationErrors> {
-        let mut faults = Faults::default();
+        let mut faults = ErrorCollector::default();
         let mut configuration = Self::default();
         // Programs must resolve against the file's directory even if the working directory changes.
         let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         let directory = absolute.parent().unwrap_or(Path::new(""));
-        match Syntax::of(path) {
+        match Syntax::from_path(path) {
             // Some Windows editors write a byte order mark.
             Some(syntax) => {
                 let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-                if let Some(table) = syntax.read(text, &mut faults) {
+                if let Some(table) = syntax.parse(text, &mut faults) {
                     configuration = decode::decode(&table, directory, &mut faults);
                 }
             }
-            None => faults.add_about_the_file(Fault::UnknownSyntax),
+            None => faults.add_file_error(ConfigurationErrorKind::UnknownSyntax),
         }
-        faults.unless_any(path, configuration)
+        faults.into_result(path, configuration)
     }
 }
 

@@ -6,13 +6,13 @@ use serde_json::Value as Json;
 pub(super) const NONE: &str = "none";
 
 /// Accepts `"all"`, `"none"`, an allowlist, or a table with `all`, `allow` and `deny`.
-pub(super) fn are_well_formed(permissions: &Json) -> bool {
+pub(super) fn is_well_formed(permissions: &Json) -> bool {
     match permissions {
         Json::String(word) => word == "all" || word == NONE,
-        Json::Array(_) => are_entries(permissions),
+        Json::Array(_) => is_entry_list(permissions),
         Json::Object(members) => members.iter().all(|(name, value)| match name.as_str() {
             "all" => value.is_boolean(),
-            "allow" | "deny" => are_entries(value),
+            "allow" | "deny" => is_entry_list(value),
             _ => false,
         }),
         _ => false,
@@ -20,7 +20,7 @@ pub(super) fn are_well_formed(permissions: &Json) -> bool {
 }
 
 /// Permissions of Deno without the dashes: `read`, `net=example.com:443`.
-fn are_entries(value: &Json) -> bool {
+fn is_entry_list(value: &Json) -> bool {
     let is_entry = |entry: &Json| entry.as_str().is_some_and(|entry| !entry.is_empty() && !entry.starts_with('-'));
     value.as_array().is_some_and(|entries| entries.iter().all(is_entry))
 }
@@ -40,7 +40,7 @@ mod tests {
             json!({ "all": true, "deny": ["net"] }),
             json!({ "allow": [] }),
         ] {
-            assert!(are_well_formed(&good), "{good}");
+            assert!(is_well_formed(&good), "{good}");
         }
         for bad in [
             json!("some"),
@@ -52,7 +52,7 @@ mod tests {
             json!({ "allowed": ["net"] }),
             json!({ "allow": "net" }),
         ] {
-            assert!(!are_well_formed(&bad), "{bad}");
+            assert!(!is_well_formed(&bad), "{bad}");
         }
     }
 }

@@ -59,7 +59,7 @@ impl<'a> Identity<'a> {
 }
 
 /// Whether a string is a valid provider name or source address.
-pub(super) fn is_provider(text: &str) -> bool {
+pub(super) fn is_valid_provider(text: &str) -> bool {
     let is_segment = |segment: &str| {
         !segment.is_empty() && segment.chars().all(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | ':'))
     };
@@ -101,9 +101,9 @@ mod tests {
 
     #[test]
     fn rejects_invalid_provider_names() {
-        assert!(is_provider("random") && is_provider("localhost:8080/a/b"));
+        assert!(is_valid_provider("random") && is_valid_provider("localhost:8080/a/b"));
         for text in ["", "a//b", "a/b/c/d", "a b", "/a", "https://a"] {
-            assert!(!is_provider(text), "{text:?}");
+            assert!(!is_valid_provider(text), "{text:?}");
         }
     }
 }

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::*;
 
 /// The example of the proposal for Terraform, as it stands there.
-const PROPOSED: &str = r#"
+const PROPOSAL_EXAMPLE: &str = r#"
 terraform {
   integrations {
     integration "cost_estimator" {
@@ -29,7 +29,7 @@ terraform {
 }
 "#;
 
-const EVERYTHING_IN_TOML: &str = r#"
+const FULL_TOML: &str = r#"
 report = "reports"
 
 [[integration]]
@@ -57,7 +57,7 @@ name = "audit"
 command = ["audit", "--file", "audit.jsonl"]
 "#;
 
-const EVERYTHING_IN_JSON: &str = r#"{
+const FULL_JSON: &str = r#"{
   "report": "reports",
   "integration": [
     {
@@ -84,7 +84,7 @@ const EVERYTHING_IN_JSON: &str = r#"{
   ]
 }"#;
 
-const EVERYTHING_IN_HCL: &str = r#"
+const FULL_HCL: &str = r#"
 report = "reports"
 
 integration "policy" {
@@ -128,22 +128,22 @@ fn errors(name: &str, text: &str) -> String {
 
 #[test]
 fn parses_proposal_example() {
-    let mut configuration = read("/project/integrations.hcl", PROPOSED).unwrap();
+    let mut configuration = read("/project/integrations.hcl", PROPOSAL_EXAMPLE).unwrap();
     for integration in &mut configuration.integrations {
         // On Windows it has a drive.
         assert!(integration.directory.ends_with("project"));
         Arc::make_mut(integration).directory = "project".into();
     }
     assert_debug_snapshot!(configuration);
-    let bare = PROPOSED.trim().trim_start_matches("terraform {").trim_end_matches('}');
-    assert_eq!(read("p/a.hcl", bare), read("p/b.hcl", PROPOSED), "without the outer block");
+    let bare = PROPOSAL_EXAMPLE.trim().trim_start_matches("terraform {").trim_end_matches('}');
+    assert_eq!(read("p/a.hcl", bare), read("p/b.hcl", PROPOSAL_EXAMPLE), "without the outer block");
 }
 
 #[test]
 fn toml_json_and_hcl_are_equivalent() {
-    let configuration = read("p/i.toml", EVERYTHING_IN_TOML).unwrap();
-    assert_eq!(read("p/i.json", EVERYTHING_IN_JSON).unwrap(), configuration);
-    assert_eq!(read("p/i.hcl", EVERYTHING_IN_HCL).unwrap(), configuration);
+    let configuration = read("p/i.toml", FULL_TOML).unwrap();
+    assert_eq!(read("p/i.json", FULL_JSON).unwrap(), configuration);
+    assert_eq!(read("p/i.hcl", FULL_HCL).unwrap(), configuration);
 
     assert!(configuration.report.as_deref().unwrap().ends_with("p/reports"), "from the file's folder");
     let [policy, audit] = configuration.integrations.as_slice() else { panic!("{configuration:?}") };

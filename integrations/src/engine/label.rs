@@ -10,14 +10,14 @@ use parking_lot::Mutex;
 use crate::configuration::{FailMode, Integration};
 use crate::process::{self, Failure};
 use crate::protocol::HookResult;
-use crate::redaction::Known;
+use crate::redaction::KnownSecrets;
 use crate::{Hook, Moment};
 
 /// Attributes that identify an object before it has an ID.
-const NAMES: [&str; 8] = ["name", "bucket", "path", "filename", "file", "key", "title", "label"];
+const NAME_ATTRIBUTES: [&str; 8] = ["name", "bucket", "path", "filename", "file", "key", "title", "label"];
 
 /// The longest name taken from a value, in characters.
-const LONGEST: usize = 80;
+const MAX_NAME_CHARS: usize = 80;
 
 /// The display name of a resource or stage.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,8 +35,8 @@ impl Label {
     }
 
     /// An instance by its type and its ID, or else the first name in `values`. `id` must not contain a secret.
-    pub(crate) fn instance(type_name: &str, id: Option<&str>, values: &[&Value], known: &Known) -> Self {
-        let named = id.map(str::to_owned).or_else(|| values.iter().find_map(|value| name_in(value, known)));
+    pub(crate) fn instance(type_name: &str, id: Option<&str>, values: &[&Value], known: &KnownSecrets) -> Self {
+        let named = id.map(str::to_owned).or_else(|| values.iter().find_map(|value| find_name(value, known)));
         match named {
             Some(name) => Self(format!("{type_name} {name}").into()),
             None => Self(type_name.into()),
@@ -55,10 +55,12 @@ impl fmt::Display for Label {
 }
 
 /// Looks for a name in a script's user-supplied `props`, then in the top-level attributes.
-fn name_in(value: &Value, known: &Known) -> Option<String> {
+fn find_name(value: &Value, known: &KnownSecrets) -> Option<String> {
     let own = |value: &Value| {
-        NAMES.iter().find_map(|name| match value.attribute(name)?.kind() {
-            ValueKind::String(text) if !text.is_empty() => Some(known.scrub(text).chars().take(LONGEST).collect()),
+        NAME_ATTRIBUTES.iter().find_map(|name| match value.attribute(name)?.kind() {
+            ValueKind::String(text) if !text.is_empty() => {
+                Some(known.scrub(text).chars().take(MAX_NAME_CHARS).collect())
+            }
             _ => None,
         })
     };
@@ -66,7 +68,7 @@ fn name_in(value: &Value, known: &Known) -> Option<String> {
 }
 
 /// Explains the effect of a failed hook call.
-pub(super) fn consequence(fail_mode: FailMode, moment: Moment) -> &'static str {
+pub(super) fn describe_consequence(fail_mode: FailMode, moment: Moment) -> &'static str {
     match (fail_mode, moment) {
         (FailMode::Soft, _) => "The operation continues because the integration's fail_mode is \"soft\".",
         (_, Moment::Before) => "The operation is blocked because the integration's fail_mode is \"hard\".",
@@ -82,33 +84,33 @@ pub(crate) fn split_hint(message: &str) -> (&str, Option<&str>) {
 
 /// Formats integration responses.
 #[derive(Default)]
-pub(super) struct Lines {
+pub(super) struct ResponseFormatter {
     /// The use count of each warning summary. Hosts collapse warnings that have the same summary.
     used: Mutex<HashMap<String, u32>>,
 }
 
-impl Lines {
+impl ResponseFormatter {
     /// Returns the messages in a response, or a description of the failure.
-    pub(super) fn of(
+    pub(super) fn format_response(
         &self,
         integration: &Integration,
         hook: Hook,
         answer: &Result<HookResult, Failure>,
-        known: &Known,
+        known: &KnownSecrets,
     ) -> Vec<String> {
         match answer {
             Ok(result) => process::redacted_lines(result, known),
             Err(failure) => {
                 let failure = format!("{hook} hook failed: {}", known.scrub(&failure.to_string()));
                 let (failure, hint) = split_hint(&failure);
-                let lines = [failure, consequence(integration.fail_mode, hook.moment())];
+                let lines = [failure, describe_consequence(integration.fail_mode, hook.moment())];
                 lines.into_iter().chain(hint).map(str::to_owned).collect()
             }
         }
     }
 
     /// Appends a counter to a summary that has been used before.
-    pub(super) fn unique(&self, summary: String) -> String {
+    pub(super) fn deduplicate(&self, summary: String) -> String {
         let mut used = self.used.lock();
         let count = used.entry(summary.clone()).or_insert(0);
         *count += 1;

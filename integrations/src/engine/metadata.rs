@@ -7,21 +7,21 @@ use parking_lot::Mutex;
 use serde_json::{Map, Value as Json};
 
 /// The longest key, in bytes.
-const LONGEST_KEY: usize = 64;
+const MAX_KEY_BYTES: usize = 64;
 /// The maximum nesting depth.
-const DEEPEST: usize = 8;
+const MAX_DEPTH: usize = 8;
 /// The maximum size per result, in bytes of JSON.
-const LARGEST: usize = 16 << 10;
+const MAX_RESULT_BYTES: usize = 16 << 10;
 /// The maximum total per integration and process, in bytes of JSON.
-const LARGEST_SUM: usize = 1 << 20;
+const MAX_TOTAL_BYTES: usize = 1 << 20;
 
 /// The bytes that each integration has used.
 #[derive(Default)]
-pub(super) struct Metadata(Mutex<HashMap<Arc<str>, usize>>);
+pub(super) struct MetadataBudget(Mutex<HashMap<Arc<str>, usize>>);
 
-impl Metadata {
+impl MetadataBudget {
     /// Returns either the accepted metadata or the reason it was rejected.
-    pub(super) fn keep<'m>(
+    pub(super) fn accept<'m>(
         &self,
         integration: &Arc<str>,
         metadata: Option<&'m Map<String, Json>>,
@@ -34,42 +34,44 @@ impl Metadata {
     }
 
     fn check(&self, integration: &Arc<str>, metadata: &Map<String, Json>) -> Result<(), String> {
-        if let Some(key) = metadata.keys().find(|key| !is_key(key)) {
-            let key: String = key.chars().take(LONGEST_KEY).collect();
+        if let Some(key) = metadata.keys().find(|key| !is_valid_key(key)) {
+            let key: String = key.chars().take(MAX_KEY_BYTES).collect();
             return Err(format!(
-                "invalid key {key:?}: expected 1 to {LONGEST_KEY} characters from a-z, 0-9, \"_\", \".\" and \"-\""
+                "invalid key {key:?}: expected 1 to {MAX_KEY_BYTES} characters from a-z, 0-9, \"_\", \".\" and \"-\""
             ));
         }
-        if metadata.values().any(|value| is_deeper(value, DEEPEST - 1)) {
-            return Err(format!("values are nested more than {DEEPEST} levels deep"));
+        if metadata.values().any(|value| exceeds_depth(value, MAX_DEPTH - 1)) {
+            return Err(format!("values are nested more than {MAX_DEPTH} levels deep"));
         }
         let size = serde_json::to_string(metadata).map_or(usize::MAX, |text| text.len());
-        if size > LARGEST {
-            return Err(format!("the metadata size ({size} bytes) exceeds the limit of {LARGEST} bytes per result"));
+        if size > MAX_RESULT_BYTES {
+            return Err(format!(
+                "the metadata size ({size} bytes) exceeds the limit of {MAX_RESULT_BYTES} bytes per result"
+            ));
         }
         let mut sums = self.0.lock();
         let sum = sums.entry(Arc::clone(integration)).or_default();
-        if *sum + size > LARGEST_SUM {
-            return Err(format!("the total metadata size would exceed the limit of {LARGEST_SUM} bytes per run"));
+        if *sum + size > MAX_TOTAL_BYTES {
+            return Err(format!("the total metadata size would exceed the limit of {MAX_TOTAL_BYTES} bytes per run"));
         }
         *sum += size;
         Ok(())
     }
 }
 
-fn is_key(key: &str) -> bool {
+fn is_valid_key(key: &str) -> bool {
     let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"_.-".contains(&byte);
-    (1..=LONGEST_KEY).contains(&key.len()) && key.bytes().all(allowed)
+    (1..=MAX_KEY_BYTES).contains(&key.len()) && key.bytes().all(allowed)
 }
 
 /// Whether `value` nests deeper than `levels`. The parser already bounds the depth.
-fn is_deeper(value: &Json, levels: usize) -> bool {
+fn exceeds_depth(value: &Json, levels: usize) -> bool {
     let Some(below) = levels.checked_sub(1) else {
         return value.is_array() || value.is_object();
     };
     match value {
-        Json::Array(items) => items.iter().any(|item| is_deeper(item, below)),
-        Json::Object(members) => members.values().any(|member| is_deeper(member, below)),
+        Json::Array(items) => items.iter().any(|item| exceeds_depth(item, below)),
+        Json::Object(members) => members.values().any(|member| exceeds_depth(member, below)),
         _ => false,
     }
 }

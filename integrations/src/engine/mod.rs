@@ -1,15 +1,15 @@
 //! Calls integrations concurrently and merges their responses in declaration order. Under `denobridge run`, forwards each
 //! request to that process instead.
 
-mod awaited;
+mod apply_gate;
+mod deferred_log;
+mod in_flight;
 mod label;
-mod late_log;
+mod local;
 mod metadata;
 mod outcome;
-mod own;
 #[cfg(test)]
 mod tests;
-mod work;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,16 +23,16 @@ use tokio_util::sync::CancellationToken;
 use crate::configuration::{Configuration, FailMode, Integration, ReportOptions, Values};
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Event, Host, HostKind, Run, ShutdownReason, StageEvent};
-use crate::redaction::{Known, View};
+use crate::redaction::{KnownSecrets, View};
 use crate::report::{Step, ValueLimits};
-use crate::run::{HostProcess, RunFolder, Verdict};
-use crate::wrapper::{Endpoint, Remote};
+use crate::run_state::{HostProcess, RunFolder, Verdict};
+use crate::supervisor::{Endpoint, RemoteEngine};
 use crate::{Hook, Moment, Subject};
 
+use in_flight::{CallGuard, InFlightCalls};
 pub(crate) use label::{Label, split_hint};
-use outcome::Place;
-use own::Own;
-use work::{UnderWay, Work};
+use local::LocalEngine;
+use outcome::HookPosition;
 
 /// Options for an engine that starts its own integrations.
 pub struct EngineOptions {
@@ -49,7 +49,7 @@ pub struct EngineOptions {
 }
 
 /// Options for an engine that forwards requests to `denobridge run`.
-pub struct WithinOptions {
+pub struct RemoteEngineOptions {
     /// The configuration, which must match the one that `denobridge run` loaded.
     pub configuration: Configuration,
     /// The run's shared directory.
@@ -67,28 +67,28 @@ pub struct Engine {
     configuration: Arc<Configuration>,
     report_limits: ValueLimits,
     run: RunFolder,
-    known: Known,
+    known: KnownSecrets,
     /// Cancelled to limit pending calls to the shutdown grace period.
     interruption: CancellationToken,
-    work: Work,
-    asking: Asking,
+    work: InFlightCalls,
+    asking: Dispatcher,
 }
 
 /// The process that calls the integrations.
-enum Asking {
+enum Dispatcher {
     /// This process.
-    Own(Box<Own>),
+    Local(Box<LocalEngine>),
     /// `denobridge run`.
-    Wrapper(Remote),
+    Remote(RemoteEngine),
 }
 
 /// One hook call, before it is dispatched to the integrations.
-pub(crate) struct Question<'a> {
+pub(crate) struct HookCall<'a> {
     pub(crate) hook: Hook,
     pub(crate) run: &'a Run,
     pub(crate) host: &'a Host,
     /// The recipients.
-    pub(crate) who: Who<'a>,
+    pub(crate) who: Recipients<'a>,
     /// The request number, shared by a pre hook and its post hook.
     pub(crate) number: u64,
     /// The component type, for instance hooks.
@@ -99,7 +99,7 @@ pub(crate) struct Question<'a> {
     /// The display name.
     pub(crate) label: &'a Label,
     /// The request's scoped secrets, which are redacted from the integrations' responses.
-    pub(crate) secrets: Option<&'a Known>,
+    pub(crate) secrets: Option<&'a KnownSecrets>,
     /// Whether this repeats a plan event. Only integrations with `replan_events` receive it.
     pub(crate) repeated: bool,
     /// The log for messages from passing checks. `None` after the host's last request.
@@ -108,23 +108,23 @@ pub(crate) struct Question<'a> {
 
 /// The recipients of a hook call.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Who<'a> {
+pub(crate) enum Recipients<'a> {
     /// Integrations whose scope includes this provider address.
-    Of(&'a str),
+    ForProvider(&'a str),
     /// Integrations with these names.
     Named(&'a BTreeSet<Arc<str>>),
 }
 
-impl Question<'_> {
+impl HookCall<'_> {
     fn is_in_scope(&self, integration: &Integration) -> bool {
         match self.who {
-            Who::Of(provider) => integration.is_for(provider),
-            Who::Named(names) => names.contains(&integration.name),
+            Recipients::ForProvider(provider) => integration.is_for(provider),
+            Recipients::Named(names) => names.contains(&integration.name),
         }
     }
 
     /// Whether the configuration allows `integration` to receive this call.
-    pub(crate) fn may_concern(&self, integration: &Integration) -> bool {
+    pub(crate) fn may_receive(&self, integration: &Integration) -> bool {
         self.is_in_scope(integration)
             && (!self.repeated || integration.replan_events)
             && integration.hooks.as_ref().is_none_or(|hooks| hooks.contains(&self.hook))
@@ -150,49 +150,50 @@ impl Engine {
     /// Like [`new`](Self::new), with explicit report settings.
     #[must_use]
     pub fn with_report(options: EngineOptions, report: ReportOptions) -> Arc<Self> {
-        let (run, known, interruption) = (options.run.clone(), Known::default(), CancellationToken::new());
+        let (run, known, interruption) = (options.run.clone(), KnownSecrets::default(), CancellationToken::new());
         let configuration = Arc::new(options.configuration.clone());
-        let own = Own::new(options, Arc::clone(&configuration), known.clone(), interruption.clone());
-        let (work, asking) = (Work::default(), Asking::Own(Box::new(own)));
+        let own = LocalEngine::new(options, Arc::clone(&configuration), known.clone(), interruption.clone());
+        let (work, asking) = (InFlightCalls::default(), Dispatcher::Local(Box::new(own)));
         let report_limits = ValueLimits::new(report, &configuration.integrations);
         Arc::new(Self { configuration, report_limits, run, known, interruption, work, asking })
     }
 
     /// Creates an engine that forwards requests to `denobridge run` at `endpoint`.
     #[must_use]
-    pub fn within(endpoint: Endpoint, options: WithinOptions) -> Arc<Self> {
+    pub fn within(endpoint: Endpoint, options: RemoteEngineOptions) -> Arc<Self> {
         Self::within_with_report(endpoint, options, ReportOptions::default())
     }
 
     /// Like [`within`](Self::within), with explicit report settings.
     #[must_use]
-    pub fn within_with_report(endpoint: Endpoint, options: WithinOptions, report: ReportOptions) -> Arc<Self> {
-        let WithinOptions { configuration, run, host, kind, patience } = options;
-        let (configuration, known) = (Arc::new(configuration), Known::default());
-        let remote = Remote::new(endpoint, Arc::clone(&configuration), known.clone(), &host, (kind, patience));
-        let (interruption, work, asking) = (CancellationToken::new(), Work::default(), Asking::Wrapper(remote));
+    pub fn within_with_report(endpoint: Endpoint, options: RemoteEngineOptions, report: ReportOptions) -> Arc<Self> {
+        let RemoteEngineOptions { configuration, run, host, kind, patience } = options;
+        let (configuration, known) = (Arc::new(configuration), KnownSecrets::default());
+        let remote = RemoteEngine::new(endpoint, Arc::clone(&configuration), known.clone(), &host, (kind, patience));
+        let (interruption, work, asking) =
+            (CancellationToken::new(), InFlightCalls::default(), Dispatcher::Remote(remote));
         let report_limits = ValueLimits::new(report, &configuration.integrations);
         Arc::new(Self { configuration, report_limits, run, known, interruption, work, asking })
     }
 
     /// The secrets that this process has seen.
-    pub(crate) fn known(&self) -> &Known {
+    pub(crate) fn known_secrets(&self) -> &KnownSecrets {
         &self.known
     }
 
     /// Whether this is a provider process under `denobridge run`.
     pub(crate) fn shares_secrets(&self) -> bool {
-        matches!(self.asking, Asking::Wrapper(_))
+        matches!(self.asking, Dispatcher::Remote(_))
     }
 
     /// Exchanges secrets with the other providers of the run.
     pub(crate) async fn sync_secrets(&self) {
-        if let Asking::Wrapper(remote) = &self.asking {
+        if let Dispatcher::Remote(remote) = &self.asking {
             remote.sync_secrets().await;
         }
     }
 
-    pub(crate) fn run(&self) -> &RunFolder {
+    pub(crate) fn run_folder(&self) -> &RunFolder {
         &self.run
     }
 
@@ -201,7 +202,7 @@ impl Engine {
     }
 
     /// The values of an event that the report may contain, or `None` if there is no report.
-    pub(crate) fn report_view(&self, question: &Question<'_>) -> Option<View<'_>> {
+    pub(crate) fn report_view(&self, question: &HookCall<'_>) -> Option<View<'_>> {
         self.configuration.report.as_ref()?;
         let in_scope = self.configuration.integrations.iter().any(|integration| question.is_in_scope(integration));
         Some(self.report_limits.view(in_scope))
@@ -209,32 +210,32 @@ impl Engine {
 
     /// A warning if this process could not write the report.
     pub(crate) fn report_error(&self) -> Option<&Diagnostic> {
-        let Asking::Own(own) = &self.asking else { return None };
+        let Dispatcher::Local(own) = &self.asking else { return None };
         own.report_error()
     }
 
     /// Whether this process has started the named integration and it subscribes to the hook.
     pub(crate) fn subscribes(&self, name: &str, hook: Hook) -> bool {
-        matches!(&self.asking, Asking::Own(own) if own.subscribes(name, hook))
+        matches!(&self.asking, Dispatcher::Local(own) if own.subscribes(name, hook))
     }
 
     /// Warns about filters that cannot match. `types` are all types of one or more providers.
     pub(crate) async fn check_filters(&self, types: Vec<Arc<str>>) -> Diagnostics {
         match &self.asking {
-            Asking::Own(own) => own.check_filters(&types),
-            Asking::Wrapper(remote) => remote.check_filters(types).await,
+            Dispatcher::Local(own) => own.check_filters(&types),
+            Dispatcher::Remote(remote) => remote.check_filters(types).await,
         }
     }
 
     /// Sets the process-wide log, which defaults to the log of the first call.
-    pub(crate) fn log_to(&self, log: &Arc<dyn LogSink>) {
-        if let Asking::Own(own) = &self.asking {
-            own.log_to(log);
+    pub(crate) fn set_log(&self, log: &Arc<dyn LogSink>) {
+        if let Dispatcher::Local(own) = &self.asking {
+            own.set_log(log);
         }
     }
 
     /// Whether the report or any integration may need one of `hooks` for this provider.
-    pub(crate) fn may_ask(&self, hooks: &[Hook], provider: &str) -> bool {
+    pub(crate) fn may_need_hooks(&self, hooks: &[Hook], provider: &str) -> bool {
         self.configuration.report.is_some()
             || self.configuration.integrations.iter().any(|integration| {
                 integration.is_for(provider)
@@ -243,96 +244,112 @@ impl Engine {
     }
 
     /// Calls all subscribed integrations. `params` builds the event for a given view.
-    pub(crate) async fn ask<P: Serialize>(&self, question: &Question<'_>, params: impl Fn(&View<'_>) -> P) -> Outcome {
+    pub(crate) async fn call_hook<P: Serialize>(
+        &self,
+        question: &HookCall<'_>,
+        params: impl Fn(&View<'_>) -> P,
+    ) -> Outcome {
         if let Some(denial) = self.deny_without_values(question) {
             return denial;
         }
         match &self.asking {
-            Asking::Own(own) => own.ask(question, self.report_view(question), params).await,
-            Asking::Wrapper(remote) => {
-                let answer = remote.ask(question, self.report_view(question), params).await;
-                answer.unwrap_or_else(|reason| self.unanswered(question, &reason))
+            Dispatcher::Local(own) => own.call_hook(question, self.report_view(question), params).await,
+            Dispatcher::Remote(remote) => {
+                let answer = remote.call_hook(question, self.report_view(question), params).await;
+                answer.unwrap_or_else(|reason| self.handle_missing_response(question, &reason))
             }
         }
     }
 
     /// Beyond the limit on secrets, events have no values. A hard integration would accept a change that it cannot see.
-    fn deny_without_values(&self, question: &Question<'_>) -> Option<Outcome> {
+    fn deny_without_values(&self, question: &HookCall<'_>) -> Option<Outcome> {
         let hook = question.hook;
-        if hook.subject() != Subject::Instance || Place::of(hook) == Place::Changed || !self.known.is_full() {
+        if hook.subject() != Subject::Instance
+            || HookPosition::from_hook(hook) == HookPosition::AfterChange
+            || !self.known.is_full()
+        {
             return None;
         }
         let needs_values = |one: &Integration| {
-            one.fail_mode == FailMode::Hard && one.values != Values::None && question.may_concern(one)
+            one.fail_mode == FailMode::Hard && one.values != Values::None && question.may_receive(one)
         };
         let reason = "the run has too many secrets to redact, so events have no values\n\
                       hint: reduce the size of sensitive values, or set `values = \"none\"` for the integration";
-        let outcome = self.not_asked(hook, needs_values, question.label.text(), reason);
+        let outcome = self.handle_unsendable_for(hook, needs_values, question.label.text(), reason);
         outcome.diagnostics.has_errors().then_some(outcome)
     }
 
     /// Sends one provider's stage event. `denobridge run` merges the stages of all providers.
-    pub(crate) async fn ask_about_stage(&self, question: &Question<'_>, event: &StageEvent) -> Outcome {
+    pub(crate) async fn call_stage_hook(&self, question: &HookCall<'_>, event: &StageEvent) -> Outcome {
         match &self.asking {
-            Asking::Own(own) => own.ask(question, self.report_view(question), |_| Event::Stage(event.clone())).await,
-            Asking::Wrapper(remote) => {
-                let answer = remote.stage(question, event.counts).await;
-                answer.unwrap_or_else(|reason| self.unanswered(question, &reason))
+            Dispatcher::Local(own) => {
+                own.call_hook(question, self.report_view(question), |_| Event::Stage(event.clone())).await
+            }
+            Dispatcher::Remote(remote) => {
+                let answer = remote.report_stage(question, event.counts).await;
+                answer.unwrap_or_else(|reason| self.handle_missing_response(question, &reason))
             }
         }
     }
 
     /// Under `denobridge run`, completes the run's plan stage before the first change. Denies the change if that fails.
     pub(crate) async fn before_changes(&self, provider: &str) -> Outcome {
-        let Asking::Wrapper(remote) = &self.asking else { return Outcome::default() };
+        let Dispatcher::Remote(remote) = &self.asking else { return Outcome::default() };
         match remote.before_changes().await {
             Ok(outcome) => outcome,
-            Err(reason) => self.cannot_ask(Hook::PlanStageComplete, provider, "apply", &reason),
+            Err(reason) => self.handle_unsendable(Hook::PlanStageComplete, provider, "apply", &reason),
         }
     }
 
     /// Handles a request that `denobridge run` did not respond to.
-    fn unanswered(&self, question: &Question<'_>, reason: &str) -> Outcome {
+    fn handle_missing_response(&self, question: &HookCall<'_>, reason: &str) -> Outcome {
         let (hook, label) = (question.hook, question.label);
         if (hook.subject(), hook.moment()) == (Subject::Instance, Moment::Before)
             && let Some(halt) = self.run.halted()
         {
-            return Outcome { diagnostics: halted(&halt, label).into(), denied: true };
+            return Outcome { diagnostics: halt_error(&halt, label).into(), denied: true };
         }
-        self.not_asked(hook, |integration| question.may_concern(integration), label.text(), reason)
+        self.handle_unsendable_for(hook, |integration| question.may_receive(integration), label.text(), reason)
     }
 
     /// Handles an event that cannot be sent. Hard integrations fail closed.
-    pub(crate) fn cannot_ask(&self, hook: Hook, provider: &str, subject: &str, reason: &str) -> Outcome {
+    pub(crate) fn handle_unsendable(&self, hook: Hook, provider: &str, subject: &str, reason: &str) -> Outcome {
         let is_asked = |integration: &Integration| {
             // The request's other hook is skipped too.
             let is_lost = |other: &Hook| {
-                *other == hook || (hook.subject() == Subject::Instance && Step::of(*other) == Step::of(hook))
+                *other == hook
+                    || (hook.subject() == Subject::Instance && Step::from_hook(*other) == Step::from_hook(hook))
             };
             integration.is_for(provider) && integration.hooks.as_ref().is_none_or(|hooks| hooks.iter().any(is_lost))
         };
-        self.not_asked(hook, is_asked, subject, reason)
+        self.handle_unsendable_for(hook, is_asked, subject, reason)
     }
 
     /// Like `cannot_ask`, for the integrations that `is_asked` selects.
-    fn not_asked(&self, hook: Hook, is_asked: impl Fn(&Integration) -> bool, subject: &str, reason: &str) -> Outcome {
+    fn handle_unsendable_for(
+        &self,
+        hook: Hook,
+        is_asked: impl Fn(&Integration) -> bool,
+        subject: &str,
+        reason: &str,
+    ) -> Outcome {
         let mut outcome = Outcome::default();
         let (reason, hint) = split_hint(reason);
         for integration in self.configuration.integrations.iter().filter(|integration| is_asked(integration)) {
             let summary = format!("[{}] {subject}: failed to call the {hook} hook: {reason}", integration.name);
-            let detail = [label::consequence(integration.fail_mode, hook.moment())].into_iter().chain(hint);
+            let detail = [label::describe_consequence(integration.fail_mode, hook.moment())].into_iter().chain(hint);
             let detail = detail.collect::<Vec<_>>().join("\n");
             let is_hard = integration.fail_mode == FailMode::Hard;
-            outcome.diagnostics.push(match Place::of(hook) {
+            outcome.diagnostics.push(match HookPosition::from_hook(hook) {
                 // An error here would taint the new resource.
-                Place::Changed if is_hard => {
+                HookPosition::AfterChange if is_hard => {
                     let verdict = Verdict { integration: Arc::clone(&integration.name), message: reason.to_owned() };
                     // If this write fails, the next hook still fails closed.
                     let _ = self.run.halt(&verdict);
                     Diagnostic::warning(summary, detail)
                 }
                 _ if is_hard => {
-                    outcome.denied |= Place::of(hook) != Place::Harmless;
+                    outcome.denied |= HookPosition::from_hook(hook) != HookPosition::AfterRead;
                     Diagnostic::error(summary, detail)
                 }
                 _ => Diagnostic::warning(summary, detail),
@@ -343,45 +360,45 @@ impl Engine {
 
     /// Handles a user interrupt by limiting pending calls to the shutdown grace period.
     pub fn interrupt(&self) {
-        self.work.cut_off();
-        self.hurry();
+        self.work.mark_interrupted();
+        self.interrupt_calls();
     }
 
     /// Handles a stop request. Terraform sends one only on interrupt. Pulumi also sends one when idle at the end of every
     /// deployment; that is not an interrupt, but Pulumi still waits only briefly.
     pub(crate) fn stop(&self, host: HostKind) {
         match host {
-            HostKind::Terraform => self.work.cut_off(),
+            HostKind::Terraform => self.work.mark_interrupted(),
             HostKind::Pulumi => self.work.stop(),
         }
-        self.hurry();
+        self.interrupt_calls();
     }
 
-    fn hurry(&self) {
+    fn interrupt_calls(&self) {
         self.interruption.cancel();
         self.known.interrupt();
-        if let Asking::Wrapper(remote) = &self.asking {
+        if let Dispatcher::Remote(remote) = &self.asking {
             remote.interrupt();
         }
     }
 
     /// Tracks a provider call until the returned guard is dropped.
-    pub(crate) fn begin(&self, call: &Call) -> UnderWay {
+    pub(crate) fn track_call(&self, call: &Call) -> CallGuard {
         self.work.begin(call)
     }
 
     /// Shuts down this process's integrations. An earlier interrupt overrides `reason`.
     pub async fn shutdown(&self, reason: ShutdownReason) {
-        let reason = if self.work.is_cut_off() { ShutdownReason::Interrupted } else { reason };
+        let reason = if self.work.is_interrupted() { ShutdownReason::Interrupted } else { reason };
         match &self.asking {
-            Asking::Own(own) => own.shutdown(reason).await,
-            Asking::Wrapper(remote) => remote.close().await,
+            Dispatcher::Local(own) => own.shutdown(reason).await,
+            Dispatcher::Remote(remote) => remote.close().await,
         }
     }
 }
 
 /// The error for an operation that is skipped because the run was halted.
-fn halted(halt: &Verdict, label: &Label) -> Diagnostic {
+fn halt_error(halt: &Verdict, label: &Label) -> Diagnostic {
     let summary = format!("[{}] {label}: skipped because this integration halted the run", halt.integration);
     Diagnostic::error(summary, format!("Reason: {}", halt.message))
 }

@@ -7,34 +7,34 @@ use crate::{Hook, Moment, Subject};
 
 /// A hook's position in the lifecycle, which limits the effects of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum HookPosition {
     /// Before an operation that can still be blocked.
     Before,
     /// After an operation without side effects.
-    Harmless,
+    AfterRead,
     /// After a change, which must be saved to state regardless of the response.
-    Changed,
+    AfterChange,
     /// After the plan stage. The host no longer accepts diagnostics.
-    Planned,
+    AfterPlanStage,
     /// After the apply stage. Nothing is left to block.
-    Applied,
+    AfterApplyStage,
 }
 
-impl Place {
+impl HookPosition {
     /// Whether a stage has ended, so that the host no longer accepts diagnostics.
     pub(crate) fn is_end_of_stage(self) -> bool {
-        matches!(self, Self::Planned | Self::Applied)
+        matches!(self, Self::AfterPlanStage | Self::AfterApplyStage)
     }
 
-    pub(crate) fn of(hook: Hook) -> Self {
+    pub(crate) fn from_hook(hook: Hook) -> Self {
         match (hook.subject(), hook.moment()) {
             (_, Moment::Before) => Self::Before,
-            (Subject::Stage, Moment::After) if hook == Hook::InitStageComplete => Self::Harmless,
-            (Subject::Stage, Moment::After) if hook == Hook::PlanStageComplete => Self::Planned,
-            (Subject::Stage, Moment::After) => Self::Applied,
+            (Subject::Stage, Moment::After) if hook == Hook::InitStageComplete => Self::AfterRead,
+            (Subject::Stage, Moment::After) if hook == Hook::PlanStageComplete => Self::AfterPlanStage,
+            (Subject::Stage, Moment::After) => Self::AfterApplyStage,
             (Subject::Instance, Moment::After) => match hook {
-                Hook::PostApply | Hook::PostInvokeAction => Self::Changed,
-                _ => Self::Harmless,
+                Hook::PostApply | Hook::PostInvokeAction => Self::AfterChange,
+                _ => Self::AfterRead,
             },
         }
     }
@@ -44,7 +44,7 @@ impl Place {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Effect {
     /// Recorded in the log and the report only.
-    Noted,
+    Logged,
     /// The user is warned.
     Warning,
     /// The user is warned, and no further operation starts.
@@ -56,20 +56,20 @@ pub(crate) enum Effect {
     /// The operation is blocked, and no further operation starts.
     DeniedAndHalt,
     /// The run's apply stage is blocked.
-    Verdict,
+    ApplyDenied,
 }
 
 impl Effect {
     /// The name in reports.
     pub(crate) fn name(self) -> &'static str {
         match self {
-            Self::Noted => "noted",
+            Self::Logged => "noted",
             Self::Warning => "warned",
             Self::WarningAndHalt => "warned and halted",
             Self::Error => "failed",
             Self::Denied => "denied",
             Self::DeniedAndHalt => "denied and halted",
-            Self::Verdict => "apply denied",
+            Self::ApplyDenied => "apply denied",
         }
     }
 
@@ -83,31 +83,35 @@ impl Effect {
 }
 
 /// The table of effects.
-pub(crate) fn effect(integration: &Integration, place: Place, answer: &Result<HookResult, Failure>) -> Effect {
+pub(crate) fn response_effect(
+    integration: &Integration,
+    place: HookPosition,
+    answer: &Result<HookResult, Failure>,
+) -> Effect {
     let said = match answer {
-        Ok(result) if result.action == Some(RequestedAction::Halt) => Said::Fail,
-        Ok(HookResult { status: Status::Pass, .. }) => return Effect::Noted,
-        Ok(HookResult { status: Status::Warn, .. }) => Said::Warn,
-        Ok(HookResult { status: Status::Fail, .. }) => Said::Fail,
-        Err(_) => Said::Fault,
+        Ok(result) if result.action == Some(RequestedAction::Halt) => ResponseKind::Fail,
+        Ok(HookResult { status: Status::Pass, .. }) => return Effect::Logged,
+        Ok(HookResult { status: Status::Warn, .. }) => ResponseKind::Warn,
+        Ok(HookResult { status: Status::Fail, .. }) => ResponseKind::Fail,
+        Err(_) => ResponseKind::Error,
     };
     match (integration.fail_mode, place, said) {
         // Diagnostics cannot follow the end of a stage.
-        (FailMode::Hard, Place::Planned, Said::Fail | Said::Fault) => Effect::Verdict,
-        (FailMode::Hard, Place::Applied, Said::Fail) => Effect::Verdict,
-        (_, Place::Planned | Place::Applied, _) => Effect::Noted,
-        (_, _, Said::Warn) | (FailMode::Soft, _, _) => Effect::Warning,
-        (FailMode::Hard, Place::Before, Said::Fail) => Effect::DeniedAndHalt,
-        (FailMode::Hard, Place::Before, Said::Fault) => Effect::Denied,
-        (FailMode::Hard, Place::Harmless, _) => Effect::Error,
+        (FailMode::Hard, HookPosition::AfterPlanStage, ResponseKind::Fail | ResponseKind::Error) => Effect::ApplyDenied,
+        (FailMode::Hard, HookPosition::AfterApplyStage, ResponseKind::Fail) => Effect::ApplyDenied,
+        (_, HookPosition::AfterPlanStage | HookPosition::AfterApplyStage, _) => Effect::Logged,
+        (_, _, ResponseKind::Warn) | (FailMode::Soft, _, _) => Effect::Warning,
+        (FailMode::Hard, HookPosition::Before, ResponseKind::Fail) => Effect::DeniedAndHalt,
+        (FailMode::Hard, HookPosition::Before, ResponseKind::Error) => Effect::Denied,
+        (FailMode::Hard, HookPosition::AfterRead, _) => Effect::Error,
         // An error here would taint the new resource and force its replacement.
-        (FailMode::Hard, Place::Changed, _) => Effect::WarningAndHalt,
+        (FailMode::Hard, HookPosition::AfterChange, _) => Effect::WarningAndHalt,
     }
 }
 
 #[derive(Clone, Copy)]
-enum Said {
+enum ResponseKind {
     Warn,
     Fail,
-    Fault,
+    Error,
 }

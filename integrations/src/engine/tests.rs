@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value as Json, json};
 
-use super::metadata::Metadata;
-use super::outcome::{Effect, Place, effect};
+use super::metadata::MetadataBudget;
+use super::outcome::{Effect, HookPosition, response_effect};
 use crate::Hook;
 use crate::configuration::{FailMode, Integration, Program};
 use crate::process::Failure;
@@ -15,39 +15,40 @@ fn integration(fail_mode: FailMode) -> Integration {
     Integration { fail_mode, ..Integration::new("fake", Program::Command(vec!["fake".into()]), "") }
 }
 
-fn said(status: Status, action: Option<RequestedAction>) -> Result<HookResult, Failure> {
+fn hook_response(status: Status, action: Option<RequestedAction>) -> Result<HookResult, Failure> {
     Ok(HookResult { status, message: None, messages: None, metadata: None, action })
 }
 
 /// The table of `docs/reference/integration-protocol.md`: for each of pass, warn, fail, halt and a fault, what becomes of it.
 #[test]
 fn effects_match_documented_table() {
-    use Effect::{Denied, DeniedAndHalt, Error, Noted, Verdict, Warning, WarningAndHalt};
+    use Effect::{ApplyDenied, Denied, DeniedAndHalt, Error, Logged, Warning, WarningAndHalt};
     let answers = [
-        said(Status::Pass, None),
-        said(Status::Warn, None),
-        said(Status::Fail, None),
-        said(Status::Pass, Some(RequestedAction::Halt)),
+        hook_response(Status::Pass, None),
+        hook_response(Status::Warn, None),
+        hook_response(Status::Fail, None),
+        hook_response(Status::Pass, Some(RequestedAction::Halt)),
         Err(Failure::ShutDown),
     ];
-    let soft = [Noted, Warning, Warning, Warning, Warning];
+    let soft = [Logged, Warning, Warning, Warning, Warning];
     let table = [
         (FailMode::Soft, Hook::PrePlan, soft),
         (FailMode::Soft, Hook::PostPlan, soft),
         (FailMode::Soft, Hook::PostApply, soft),
-        (FailMode::Soft, Hook::PlanStageComplete, [Noted; 5]),
-        (FailMode::Hard, Hook::PrePlan, [Noted, Warning, DeniedAndHalt, DeniedAndHalt, Denied]),
-        (FailMode::Hard, Hook::ApplyStageStart, [Noted, Warning, DeniedAndHalt, DeniedAndHalt, Denied]),
-        (FailMode::Hard, Hook::PostPlan, [Noted, Warning, Error, Error, Error]),
-        (FailMode::Hard, Hook::PostRefresh, [Noted, Warning, Error, Error, Error]),
-        (FailMode::Hard, Hook::PostApply, [Noted, Warning, WarningAndHalt, WarningAndHalt, WarningAndHalt]),
-        (FailMode::Hard, Hook::PostInvokeAction, [Noted, Warning, WarningAndHalt, WarningAndHalt, WarningAndHalt]),
-        (FailMode::Hard, Hook::PlanStageComplete, [Noted, Noted, Verdict, Verdict, Verdict]),
-        (FailMode::Hard, Hook::ApplyStageComplete, [Noted, Noted, Verdict, Verdict, Noted]),
+        (FailMode::Soft, Hook::PlanStageComplete, [Logged; 5]),
+        (FailMode::Hard, Hook::PrePlan, [Logged, Warning, DeniedAndHalt, DeniedAndHalt, Denied]),
+        (FailMode::Hard, Hook::ApplyStageStart, [Logged, Warning, DeniedAndHalt, DeniedAndHalt, Denied]),
+        (FailMode::Hard, Hook::PostPlan, [Logged, Warning, Error, Error, Error]),
+        (FailMode::Hard, Hook::PostRefresh, [Logged, Warning, Error, Error, Error]),
+        (FailMode::Hard, Hook::PostApply, [Logged, Warning, WarningAndHalt, WarningAndHalt, WarningAndHalt]),
+        (FailMode::Hard, Hook::PostInvokeAction, [Logged, Warning, WarningAndHalt, WarningAndHalt, WarningAndHalt]),
+        (FailMode::Hard, Hook::PlanStageComplete, [Logged, Logged, ApplyDenied, ApplyDenied, ApplyDenied]),
+        (FailMode::Hard, Hook::ApplyStageComplete, [Logged, Logged, ApplyDenied, ApplyDenied, Logged]),
     ];
     for (fail_mode, hook, expected) in table {
         let integration = integration(fail_mode);
-        let effects = answers.each_ref().map(|answer| effect(&integration, Place::of(hook), answer));
+        let effects =
+            answers.each_ref().map(|answer| response_effect(&integration, HookPosition::from_hook(hook), answer));
         assert_eq!(effects, expected, "{fail_mode:?} {hook}");
     }
 }
@@ -56,7 +57,7 @@ fn effects_match_documented_table() {
 fn enforces_metadata_limits() {
     let refused = |metadata: Json| {
         let Json::Object(metadata) = metadata else { panic!("no object") };
-        Metadata::default().keep(&"fake".into(), Some(&metadata)).1
+        MetadataBudget::default().accept(&"fake".into(), Some(&metadata)).1
     };
     assert_eq!(refused(json!({"cost.monthly_delta-1": {"a": [1]}})), None);
     assert!(refused(json!({"Cost": 1})).unwrap().contains("invalid key \"Cost\""));
@@ -71,8 +72,8 @@ fn enforces_metadata_limits() {
 #[test]
 fn limits_total_metadata_per_integration() {
     let metadata = Map::from_iter([("a".to_owned(), json!("x".repeat(16_000)))]);
-    let (all, name): (_, Arc<str>) = (Metadata::default(), "fake".into());
-    let kept = (0..100).filter(|_| all.keep(&name, Some(&metadata)).0.is_some()).count();
+    let (all, name): (_, Arc<str>) = (MetadataBudget::default(), "fake".into());
+    let kept = (0..100).filter(|_| all.accept(&name, Some(&metadata)).0.is_some()).count();
     assert_eq!(kept, (1 << 20) / 16_008);
-    assert!(all.keep(&"other".into(), Some(&metadata)).0.is_some());
+    assert!(all.accept(&"other".into(), Some(&metadata)).0.is_some());
 }

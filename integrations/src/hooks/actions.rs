@@ -5,16 +5,16 @@ use denobridge_core::provider::InvokeActionRequest;
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, Diagnostics};
 
-use super::{About, Hooks, Pending};
+use super::{Hooks, PendingRequest, RequestSubject};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::{self, View};
 
 /// An approved action invocation.
-pub(crate) struct Invoking(Option<Asked>);
+pub(crate) struct PendingInvoke(Option<InvokeContext>);
 
-struct Asked {
-    pending: Pending,
+struct InvokeContext {
+    pending: PendingRequest,
     config: Value,
 }
 
@@ -27,43 +27,50 @@ impl Hooks {
         &self,
         call: &Call,
         request: &InvokeActionRequest,
-    ) -> Result<Invoking, Diagnostics> {
+    ) -> Result<PendingInvoke, Diagnostics> {
         let said = self.require_apply(call).await?;
         let name = &request.type_name;
         let Some(component) = self.component(SchemaKind::Action, name) else {
             return self
-                .refused(Hook::PreInvokeAction, name, "the provider returned no schema for this type")
-                .map(|_| Invoking(None));
+                .handle_unsendable(Hook::PreInvokeAction, name, "the provider returned no schema for this type")
+                .map(|_| PendingInvoke(None));
         };
-        let (scope, [config]) = match self.read(component, [&request.config]).await {
+        let (scope, [config]) = match self.decode_request(component, [&request.config]).await {
             Ok(values) => values,
-            Err(reason) => return self.refused(Hook::PreInvokeAction, name, &reason).map(|_| Invoking(None)),
+            Err(reason) => {
+                return self.handle_unsendable(Hook::PreInvokeAction, name, &reason).map(|_| PendingInvoke(None));
+            }
         };
-        let about = self.about(call, name, scope, &[&config], None);
-        let event = |about: &About, view: &View<'_>| InstanceEvent {
-            config: Some(self.state(about, &config, view)),
+        let about = self.describe_subject(call, name, scope, &[&config], None);
+        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
+            config: Some(self.redact_state(about, &config, view)),
             ..InstanceEvent::default()
         };
-        let pending = self.admit(call, Hook::PreInvokeAction, about, None, said, event).await?;
-        Ok(Invoking(Some(Asked { pending, config })))
+        let pending = self.call_pre_hook(call, Hook::PreInvokeAction, about, None, said, event).await?;
+        Ok(PendingInvoke(Some(InvokeContext { pending, config })))
     }
 
     /// Runs after an action completes with `diagnostics`. Returns additional warnings, never errors.
-    pub(crate) async fn after_invoke(&self, call: &Call, invoking: Invoking, diagnostics: &Diagnostics) -> Diagnostics {
-        let Some(Asked { pending, config }) = invoking.0 else { return Diagnostics::new() };
-        let duration_ms = pending.milliseconds();
-        let Pending { about, mut said, .. } = pending;
+    pub(crate) async fn after_invoke(
+        &self,
+        call: &Call,
+        invoking: PendingInvoke,
+        diagnostics: &Diagnostics,
+    ) -> Diagnostics {
+        let Some(InvokeContext { pending, config }) = invoking.0 else { return Diagnostics::new() };
+        let duration_ms = pending.elapsed_millis();
+        let PendingRequest { about, mut said, .. } = pending;
         if diagnostics.has_errors() {
-            self.stages.lock().count(|counts| counts.failed += 1);
+            self.stages.lock().update_counts(|counts| counts.failed += 1);
         }
-        let diagnostics = redaction::diagnostics(diagnostics, about.known());
+        let diagnostics = redaction::diagnostics(diagnostics, about.known_secrets());
         let event = |view: &View<'_>| InstanceEvent {
-            config: Some(self.state(&about, &config, view)),
+            config: Some(self.redact_state(&about, &config, view)),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.ask(call, Hook::PostInvokeAction, &about, None, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostInvokeAction, &about, None, event).await.diagnostics);
         said
     }
 }

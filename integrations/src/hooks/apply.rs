@@ -5,16 +5,16 @@ use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeR
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics};
 
-use super::{About, Hooks, Pending};
+use super::{Hooks, PendingRequest, RequestSubject};
 use crate::Hook;
 use crate::protocol::{Action, InstanceEvent};
 use crate::redaction::{self, View};
 
 /// An approved change.
-pub(crate) struct Applying(Option<Asked>);
+pub(crate) struct PendingApply(Option<ApplyContext>);
 
-struct Asked {
-    pending: Pending,
+struct ApplyContext {
+    pending: PendingRequest,
     prior: Value,
     action: Action,
 }
@@ -28,19 +28,19 @@ impl Hooks {
         &self,
         call: &Call,
         request: &ApplyResourceChangeRequest,
-    ) -> Result<Applying, Diagnostics> {
+    ) -> Result<PendingApply, Diagnostics> {
         self.require_checked_command()?;
         let said = self.require_apply(call).await?;
         let name = &request.type_name;
         let Some(component) = self.component(SchemaKind::Resource, name) else {
             return self
-                .refused(Hook::PreApply, name, "the provider returned no schema for this type")
-                .map(|_| Applying(None));
+                .handle_unsendable(Hook::PreApply, name, "the provider returned no schema for this type")
+                .map(|_| PendingApply(None));
         };
         let values = [&request.prior_state, &request.planned_state, &request.config];
-        let (scope, [prior, planned, _]) = match self.read(component, values).await {
+        let (scope, [prior, planned, _]) = match self.decode_request(component, values).await {
             Ok(values) => values,
-            Err(reason) => return self.refused(Hook::PreApply, name, &reason).map(|_| Applying(None)),
+            Err(reason) => return self.handle_unsendable(Hook::PreApply, name, &reason).map(|_| PendingApply(None)),
         };
         let action = match (prior.is_null(), planned.is_null()) {
             (true, _) => Action::Create,
@@ -48,20 +48,20 @@ impl Hooks {
             (false, false) => Action::Update,
         };
         let identity = request.planned_identity.as_ref();
-        let about = self.about(call, name, scope, &[&prior, &planned], identity);
-        let event = |about: &About, view: &View<'_>| InstanceEvent {
+        let about = self.describe_subject(call, name, scope, &[&prior, &planned], identity);
+        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
             action: Some(action),
-            prior_state: Some(self.state(about, &prior, view)),
-            planned_state: Some(self.state(about, &planned, view)),
+            prior_state: Some(self.redact_state(about, &prior, view)),
+            planned_state: Some(self.redact_state(about, &planned, view)),
             ..InstanceEvent::default()
         };
-        let pending = self.admit(call, Hook::PreApply, about, Some(action), said, event).await?;
-        Ok(Applying(Some(Asked { pending, prior, action })))
+        let pending = self.call_pre_hook(call, Hook::PreApply, about, Some(action), said, event).await?;
+        Ok(PendingApply(Some(ApplyContext { pending, prior, action })))
     }
 
     /// Fails if a script bypassed the plan check of `denobridge run`.
     fn require_checked_command(&self) -> Result<(), Diagnostics> {
-        if !(self.engine.shares_secrets() && crate::run::is_unchecked()) {
+        if !(self.engine.shares_secrets() && crate::run_state::is_unchecked()) {
             return Ok(());
         }
         Err(Diagnostic::error(
@@ -75,31 +75,31 @@ impl Hooks {
     pub(crate) async fn after_apply(
         &self,
         call: &Call,
-        applying: Applying,
+        applying: PendingApply,
         answer: Result<&ApplyResourceChangeResponse, &CallError>,
     ) -> Diagnostics {
-        let Some(Asked { pending, prior, action }) = applying.0 else { return Diagnostics::new() };
-        let duration_ms = pending.milliseconds();
-        let Pending { mut about, mut said, .. } = pending;
-        let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
+        let Some(ApplyContext { pending, prior, action }) = applying.0 else { return Diagnostics::new() };
+        let duration_ms = pending.elapsed_millis();
+        let PendingRequest { mut about, mut said, .. } = pending;
+        let new = self.decode_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
         if let Some(new) = &new {
             // A newly created resource now has an ID.
             if about.resource.id.is_none() {
-                about.resource.id = redaction::id(about.block(), new, about.known());
+                about.resource.id = redaction::id(about.block(), new, about.known_secrets());
             }
         }
-        let failed = super::failed(answer, |answer| &answer.diagnostics);
-        self.stages.lock().count(|counts| if failed { counts.failed += 1 } else { counts.add(action) });
-        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
+        let failed = super::has_failed(answer, |answer| &answer.diagnostics);
+        self.stages.lock().update_counts(|counts| if failed { counts.failed += 1 } else { counts.add(action) });
+        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             action: Some(action),
-            prior_state: Some(self.state(&about, &prior, view)),
-            new_state: Some(self.resulting(&about, new.as_ref(), view)),
+            prior_state: Some(self.redact_state(&about, &prior, view)),
+            new_state: Some(self.redact_new_state(&about, new.as_ref(), view)),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.ask(call, Hook::PostApply, &about, Some(action), event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostApply, &about, Some(action), event).await.diagnostics);
         said
     }
 }

@@ -11,14 +11,14 @@ use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderRespo
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Severity};
 
-use super::{Hooks, failed};
+use super::{Hooks, has_failed};
 use crate::Hook;
-use crate::engine::{Label, Outcome, Question, Who, split_hint};
+use crate::engine::{HookCall, Label, Outcome, Recipients, split_hint};
 use crate::protocol::{HostKind, Stage, StageEvent};
-use crate::run::Verdict;
+use crate::run_state::Verdict;
 
 /// How long to wait for a pending verdict from a process that is still running.
-const VERDICT: Duration = Duration::from_secs(10);
+const VERDICT_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Hooks {
     /// Runs before ConfigureProvider.
@@ -32,18 +32,18 @@ impl Hooks {
     ) -> Result<Diagnostics, Diagnostics> {
         // An attached host reconfigures the same process for each walk.
         self.end_walk(Some(call)).await;
-        self.previews.begin(self.engine.run(), &self.provider.address);
+        self.previews.begin(self.engine.run_folder(), &self.provider.address);
         if !request.terraform_version.is_empty() && self.kind == HostKind::Terraform {
             let mut host = self.host.lock();
             host.version = Some(request.terraform_version.clone());
         }
-        self.learn_configuration(request);
-        self.learn_state_file();
-        self.learn_stack(call);
-        if self.applies(request) {
-            self.admit_changes().await?;
+        self.register_config_secrets(request);
+        self.collect_state_file_secrets();
+        self.record_stack(call);
+        if self.is_apply(request) {
+            self.ensure_plan_approved().await?;
         }
-        self.ask_about_stage(Some(call), Hook::InitStageStart, None).await
+        self.call_stage_hook(Some(call), Hook::InitStageStart, None).await
     }
 
     /// Runs after ConfigureProvider. `said` holds the diagnostics from `before_configure`.
@@ -56,12 +56,12 @@ impl Hooks {
     ) -> Diagnostics {
         let mut said = said;
         said.extend(
-            self.ask_about_stage(Some(call), Hook::InitStageComplete, None).await.unwrap_or_else(|refused| refused),
+            self.call_stage_hook(Some(call), Hook::InitStageComplete, None).await.unwrap_or_else(|refused| refused),
         );
-        if failed(answer, |answer| &answer.diagnostics) {
+        if has_failed(answer, |answer| &answer.diagnostics) {
             return said;
         }
-        let stage = if self.applies(request) { Stage::Apply } else { Stage::Plan };
+        let stage = if self.is_apply(request) { Stage::Apply } else { Stage::Plan };
         said.extend(self.begin_stage(call, stage).await.unwrap_or_else(|refused| refused));
         if let Some(schema) = self.schema.get().filter(|_| stage == Stage::Plan) {
             let types = SchemaKind::ALL.into_iter().flat_map(|kind| schema.names(kind)).cloned().collect();
@@ -84,82 +84,82 @@ impl Hooks {
     }
 
     /// Whether the provider is being configured for an apply.
-    fn applies(&self, request: &ConfigureProviderRequest) -> bool {
+    fn is_apply(&self, request: &ConfigureProviderRequest) -> bool {
         match self.kind {
             HostKind::Terraform => request.client_capabilities.deferral_allowed,
-            HostKind::Pulumi => self.previews.has_ended(),
+            HostKind::Pulumi => self.previews.has_earlier_preview(),
         }
     }
 
     /// Registers the secrets in the provider's configuration for redaction.
-    fn learn_configuration(&self, request: &ConfigureProviderRequest) {
+    fn register_config_secrets(&self, request: &ConfigureProviderRequest) {
         let Some(schema) = self.schema.get() else { return };
         if let Ok(config) = request.config.decode(&schema.provider().implied_type()) {
-            self.engine.known().learn_unseen(&schema.provider().block, &config);
+            self.engine.known_secrets().learn_unseen(&schema.provider().block, &config);
         }
     }
 
     /// Starts the apply stage if needed. A change proves that this is an apply, whatever was inferred earlier.
     pub(super) async fn require_apply(&self, call: &Call) -> Result<Diagnostics, Diagnostics> {
         let _turn = self.beginning.lock().await;
-        if self.stages.lock().open() == Some(Stage::Apply) {
+        if self.stages.lock().open_stage() == Some(Stage::Apply) {
             return Ok(Diagnostics::new());
         }
         // The work so far is a plan that can be rejected. It is not a preview, which would cover all new resources.
         self.end_stage(Some(call)).await;
-        self.admit_changes().await?;
+        self.ensure_plan_approved().await?;
         self.begin_stage(call, Stage::Apply).await
     }
 
     /// Fails if an integration rejected the plan.
-    async fn admit_changes(&self) -> Result<(), Diagnostics> {
+    async fn ensure_plan_approved(&self) -> Result<(), Diagnostics> {
         let Outcome { diagnostics, denied: is_denied } = self.engine.before_changes(&self.provider.address).await;
         if is_denied {
             return Err(diagnostics);
         }
         // The planning process may still be waiting. Wait only once, since some platforms cannot detect its exit.
         let is_first = !self.has_waited.swap(true, Ordering::Relaxed);
-        let _ = tokio::time::timeout(VERDICT, async {
-            while is_first && self.engine.run().awaits_verdict() {
+        let _ = tokio::time::timeout(VERDICT_TIMEOUT, async {
+            while is_first && self.engine.run_folder().awaits_verdict() {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         })
         .await;
-        match self.engine.run().apply_denied() {
-            Some(verdict) => Err(denied(&verdict).into()),
+        match self.engine.run_folder().apply_denied() {
+            Some(verdict) => Err(denial_error(&verdict).into()),
             None => Ok(()),
         }
     }
 
     async fn begin_stage(&self, call: &Call, stage: Stage) -> Result<Diagnostics, Diagnostics> {
-        let pass = if stage == Stage::Plan { self.engine.run().next_pass(&self.provider.address) } else { 1 };
+        let pass = if stage == Stage::Plan { self.engine.run_folder().next_pass(&self.provider.address) } else { 1 };
         self.stages.lock().begin(stage, pass);
         let hook = if stage == Stage::Apply { Hook::ApplyStageStart } else { Hook::PlanStageStart };
-        self.ask_about_stage(Some(call), hook, None).await
+        self.call_stage_hook(Some(call), hook, None).await
     }
 
     /// Ends the current walk and its open stage, if any.
     async fn end_walk(&self, call: Option<&Call>) {
         // Do this first: Pulumi may not wait for integrations to respond.
-        if self.stages.lock().open() == Some(Stage::Plan) {
-            self.previews.end(self.engine.run(), &self.provider.address);
+        if self.stages.lock().open_stage() == Some(Stage::Plan) {
+            self.previews.end(self.engine.run_folder(), &self.provider.address);
         }
         self.end_stage(call).await;
     }
 
     /// Ends the stage that is open, if any.
     async fn end_stage(&self, call: Option<&Call>) {
-        let Some(stage) = self.stages.lock().open() else { return };
+        let Some(stage) = self.stages.lock().open_stage() else { return };
         let hook = if stage == Stage::Apply { Hook::ApplyStageComplete } else { Hook::PlanStageComplete };
-        let message = self.completed(stage);
+        let message = self.completion_event(stage);
         // The host accepts no diagnostics here. They go to the log and the report.
-        let _ = self.ask_about_stage(call, hook, message).await;
+        let _ = self.call_stage_hook(call, hook, message).await;
         self.stages.lock().end();
     }
 
     /// Builds the completion event for a stage.
-    fn completed(&self, stage: Stage) -> Option<StageEvent> {
-        let (counts, took) = self.stages.lock().so_far()?;
+    fn completion_event(&self, stage: Stage) -> Option<StageEvent> {
+        let (counts, took) = self.stages.lock().progress()?;
         Some(StageEvent {
             counts: Some(counts),
             duration_ms: Some(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)),
@@ -169,11 +169,11 @@ impl Hooks {
     }
 
     fn stage_event(&self) -> StageEvent {
-        StageEvent::of(self.run())
+        StageEvent::new(self.run_snapshot())
     }
 
     /// Calls a stage hook. An error is a denial.
-    async fn ask_about_stage(
+    async fn call_stage_hook(
         &self,
         call: Option<&Call>,
         hook: Hook,
@@ -182,11 +182,11 @@ impl Hooks {
         let event = event.unwrap_or_else(|| self.stage_event());
         let host = self.host();
         let label = Label::stage(hook);
-        let question = Question {
+        let question = HookCall {
             hook,
             run: &event.run,
             host: &host,
-            who: Who::Of(&self.provider.address),
+            who: Recipients::ForProvider(&self.provider.address),
             number: 0,
             type_name: None,
             id: None,
@@ -196,7 +196,7 @@ impl Hooks {
             repeated: false,
             log: call.map(Call::log_sink),
         };
-        let Outcome { diagnostics, denied } = self.engine.ask_about_stage(&question, &event).await;
+        let Outcome { diagnostics, denied } = self.engine.call_stage_hook(&question, &event).await;
         if denied { Err(diagnostics) } else { Ok(diagnostics) }
     }
 
@@ -206,7 +206,7 @@ impl Hooks {
     }
 }
 
-pub(crate) fn denied(verdict: &Verdict) -> Diagnostic {
+pub(crate) fn denial_error(verdict: &Verdict) -> Diagnostic {
     let summary = format!("[{}] apply: blocked because this integration rejected the plan", verdict.integration);
     Diagnostic::error(summary, verdict.message.clone())
 }

@@ -3,11 +3,10 @@
 //! The caller passes each request to `before_…` and the response to `after_…`. A denial replaces the provider's response;
 //! other diagnostics are appended to it. Hooks cannot modify a request, a plan or a state.
 
-mod about;
 mod actions;
 mod apply;
 mod configure;
-mod counting;
+mod counts;
 mod plan;
 mod previews;
 mod reads;
@@ -15,6 +14,7 @@ mod refresh;
 mod repeats;
 mod secrets;
 mod stages;
+mod subject;
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -27,22 +27,22 @@ use parking_lot::Mutex;
 
 use crate::Hook;
 use crate::backend::StateSource;
-use crate::engine::{Engine, Outcome, Question, Who};
+use crate::engine::{Engine, HookCall, Outcome, Recipients};
 use crate::protocol::{
     Action, DiagnosticMessage, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Run,
 };
 use crate::redaction::{self, View};
-use crate::run::{HostProcess, Place, operation_of};
+use crate::run_state::{HostProcess, RunLocation, infer_operation};
 use crate::state_file::Addresses;
 
-pub(crate) use about::type_and_name;
-use about::{About, Components};
-pub(crate) use configure::denied;
-pub(crate) use plan::plan_of_deletion;
+pub(crate) use configure::denial_error;
+pub(crate) use plan::default_destroy_plan;
 use previews::Previews;
-use repeats::Repeats;
+use repeats::RepeatTracker;
 use secrets::StoredSecrets;
 use stages::Stages;
+pub(crate) use subject::parse_urn;
+use subject::{ComponentCache, RequestSubject};
 
 /// Describes a provider and its host.
 #[derive(Clone, Debug)]
@@ -64,7 +64,7 @@ pub struct Hooks {
     engine: Arc<Engine>,
     provider: Provider,
     kind: HostKind,
-    place: Place,
+    place: RunLocation,
     /// The Pulumi stack, taken from the first URN.
     stack: OnceLock<Arc<str>>,
     /// The operation inferred from the host's command line.
@@ -74,12 +74,12 @@ pub struct Hooks {
     has_waited: AtomicBool,
     host: Mutex<Host>,
     schema: OnceLock<SchemaCatalog>,
-    components: Components,
+    components: ComponentCache,
     sequence: AtomicU64,
     stages: Mutex<Stages>,
     /// Held while a stage starts, so that its start event precedes all others.
     beginning: tokio::sync::Mutex<()>,
-    repeats: Repeats,
+    repeats: RepeatTracker,
     /// Imported states that have not been refreshed yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
     addresses: OnceLock<Addresses>,
@@ -89,15 +89,15 @@ pub struct Hooks {
 }
 
 /// A request between its pre hook and its post hook.
-struct Pending {
-    about: About,
+struct PendingRequest {
+    about: RequestSubject,
     /// Diagnostics to append to the response.
     said: Diagnostics,
     began: Instant,
 }
 
-impl Pending {
-    fn milliseconds(&self) -> u64 {
+impl PendingRequest {
+    fn elapsed_millis(&self) -> u64 {
         u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 }
@@ -113,25 +113,26 @@ impl Hooks {
         };
         let name = host.program().unwrap_or_else(|| fallback.to_owned());
         let variable = |name: &str| std::env::var(name).ok();
-        let place = Place::of(kind, &directory, variable);
+        let place = RunLocation::of(kind, &directory, variable);
         let workspace = place.workspace.as_deref().filter(|_| kind == HostKind::Terraform);
-        let state_source = workspace.and_then(|workspace| StateSource::of(&host, &directory, workspace, variable));
+        let state_source =
+            workspace.and_then(|workspace| StateSource::from_command(&host, &directory, workspace, variable));
         Self {
             engine,
             provider: Provider { address: provider, alias_hint },
             kind,
             place,
             stack: OnceLock::new(),
-            asked_for: operation_of(host.arguments()),
+            asked_for: infer_operation(host.arguments()),
             previews: Previews::default(),
             has_waited: AtomicBool::new(false),
             host: Mutex::new(Host { name, version: None, kind }),
             schema: OnceLock::new(),
-            components: Components::default(),
+            components: ComponentCache::default(),
             sequence: AtomicU64::new(0),
             stages: Mutex::default(),
             beginning: tokio::sync::Mutex::default(),
-            repeats: Repeats::default(),
+            repeats: RepeatTracker::default(),
             imported: Mutex::default(),
             addresses: OnceLock::new(),
             state_source,
@@ -151,7 +152,7 @@ impl Hooks {
     }
 
     /// Stores the provider's schema. Without it, values cannot be sent and hard integrations fail closed.
-    pub(crate) fn learn_schema(&self, catalog: &SchemaCatalog) {
+    pub(crate) fn store_schema(&self, catalog: &SchemaCatalog) {
         if !catalog.diagnostics().has_errors() {
             let _ = self.schema.set(catalog.clone());
         }
@@ -160,30 +161,30 @@ impl Hooks {
     /// Whether destroy plans are needed. Terraform requests them only from providers that declare the capability.
     #[must_use]
     pub fn wants_plans_of_deletions(&self) -> bool {
-        self.engine.may_ask(&[Hook::PrePlan, Hook::PostPlan], &self.provider.address)
+        self.engine.may_need_hooks(&[Hook::PrePlan, Hook::PostPlan], &self.provider.address)
     }
 
     /// Calls an instance hook.
-    async fn ask(
+    async fn call_hook(
         &self,
         call: &Call,
         hook: Hook,
-        about: &About,
+        about: &RequestSubject,
         action: Option<Action>,
         event: impl Fn(&View<'_>) -> InstanceEvent,
     ) -> Outcome {
-        let (run, host) = (self.run(), self.host());
-        let question = Question {
+        let (run, host) = (self.run_snapshot(), self.host());
+        let question = HookCall {
             hook,
             run: &run,
             host: &host,
-            who: Who::Of(&self.provider.address),
+            who: Recipients::ForProvider(&self.provider.address),
             number: about.number,
             type_name: Some(&about.resource.type_name),
             id: about.resource.id.as_deref(),
             action,
             label: &about.label,
-            secrets: Some(about.known()),
+            secrets: Some(about.known_secrets()),
             repeated: about.repeated,
             log: Some(call.log_sink()),
         };
@@ -195,31 +196,32 @@ impl Hooks {
             }
             Event::Instance { run: run.clone(), resource, event }
         };
-        self.engine.ask(&question, message).await
+        self.engine.call_hook(&question, message).await
     }
 
     /// Calls a pre hook and appends its diagnostics to `said`. An error replaces the provider's response.
-    async fn admit(
+    async fn call_pre_hook(
         &self,
         call: &Call,
         hook: Hook,
-        about: About,
+        about: RequestSubject,
         action: Option<Action>,
         mut said: Diagnostics,
-        event: impl Fn(&About, &View<'_>) -> InstanceEvent,
-    ) -> Result<Pending, Diagnostics> {
-        let outcome = self.ask(call, hook, &about, action, |view| event(&about, view)).await;
+        event: impl Fn(&RequestSubject, &View<'_>) -> InstanceEvent,
+    ) -> Result<PendingRequest, Diagnostics> {
+        let outcome = self.call_hook(call, hook, &about, action, |view| event(&about, view)).await;
         said.extend(outcome.diagnostics);
         if outcome.denied {
-            self.stages.lock().count(|counts| counts.failed += 1);
+            self.stages.lock().update_counts(|counts| counts.failed += 1);
             return Err(said);
         }
-        Ok(Pending { about, said, began: Instant::now() })
+        Ok(PendingRequest { about, said, began: Instant::now() })
     }
 
     /// Handles a request that cannot be sent to integrations. An error replaces the provider's response.
-    fn refused(&self, hook: Hook, type_name: &str, reason: &str) -> Result<Diagnostics, Diagnostics> {
-        let Outcome { diagnostics, denied } = self.engine.cannot_ask(hook, &self.provider.address, type_name, reason);
+    fn handle_unsendable(&self, hook: Hook, type_name: &str, reason: &str) -> Result<Diagnostics, Diagnostics> {
+        let Outcome { diagnostics, denied } =
+            self.engine.handle_unsendable(hook, &self.provider.address, type_name, reason);
         if denied { Err(diagnostics) } else { Ok(diagnostics) }
     }
 
@@ -229,13 +231,13 @@ impl Hooks {
     }
 
     /// The provider's diagnostics or call error, redacted.
-    fn diagnostics_of<T>(
+    fn redacted_diagnostics<T>(
         &self,
-        about: &About,
+        about: &RequestSubject,
         answer: Result<&T, &CallError>,
         diagnostics: impl Fn(&T) -> &Diagnostics,
     ) -> Vec<DiagnosticMessage> {
-        let known = about.known();
+        let known = about.known_secrets();
         match answer {
             Ok(answer) => redaction::diagnostics(diagnostics(answer), known),
             Err(error) => redaction::diagnostics(&Diagnostic::error(error.to_string(), "").into(), known),
@@ -243,10 +245,10 @@ impl Hooks {
     }
 
     /// A snapshot of the run, with the next sequence number.
-    fn run(&self) -> Run {
+    fn run_snapshot(&self) -> Run {
         let stages = self.stages.lock();
         Run {
-            id: Arc::clone(self.engine.run().id()),
+            id: Arc::clone(self.engine.run_folder().id()),
             seq: self.sequence.fetch_add(1, Ordering::Relaxed) + 1,
             host: self.kind,
             operation: stages.operation(self.asked_for),
@@ -269,6 +271,6 @@ impl Hooks {
 }
 
 /// Whether a call failed or returned error diagnostics.
-fn failed<T>(answer: Result<&T, &CallError>, diagnostics: impl Fn(&T) -> &Diagnostics) -> bool {
+fn has_failed<T>(answer: Result<&T, &CallError>, diagnostics: impl Fn(&T) -> &Diagnostics) -> bool {
     answer.map_or(true, |answer| diagnostics(answer).has_errors())
 }

@@ -7,17 +7,17 @@ use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeRes
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics};
 
-use super::repeats::Kind;
-use super::{About, Hooks, Pending, previews};
+use super::repeats::RepeatKind;
+use super::{Hooks, PendingRequest, RequestSubject, previews};
 use crate::Hook;
 use crate::protocol::{Action, HostKind, InstanceEvent, Phase};
 use crate::redaction::{View, scrubbed_path};
 
 /// An approved plan request.
-pub(crate) struct Planning(Option<Asked>);
+pub(crate) struct PendingPlan(Option<PlanContext>);
 
-struct Asked {
-    pending: Pending,
+struct PlanContext {
+    pending: PendingRequest,
     prior: Value,
     /// The plan's hash, used to detect repeats under Pulumi.
     plan: Option<String>,
@@ -32,37 +32,37 @@ impl Hooks {
         &self,
         call: &Call,
         request: &PlanResourceChangeRequest,
-    ) -> Result<Planning, Diagnostics> {
+    ) -> Result<PendingPlan, Diagnostics> {
         let name = &request.type_name;
         let component = self.component(SchemaKind::Resource, name);
         let plan = component
             .as_ref()
             .zip(self.subject(call))
-            .and_then(|(component, urn)| previews::plan(urn, &component.ty, request));
-        if self.is_silent_plan(call, request, plan.as_ref()) {
-            return Ok(Planning(None));
+            .and_then(|(component, urn)| previews::hash_plan(urn, &component.ty, request));
+        if self.is_duplicate_plan(call, request, plan.as_ref()) {
+            return Ok(PendingPlan(None));
         }
         let Some(component) = component else {
             return self
-                .refused(Hook::PrePlan, name, "the provider returned no schema for this type")
-                .map(|_| Planning(None));
+                .handle_unsendable(Hook::PrePlan, name, "the provider returned no schema for this type")
+                .map(|_| PendingPlan(None));
         };
         let values = [&request.prior_state, &request.proposed_new_state, &request.config];
-        let (scope, [prior, proposed, _]) = match self.read(component, values).await {
+        let (scope, [prior, proposed, _]) = match self.decode_request(component, values).await {
             Ok(values) => values,
-            Err(reason) => return self.refused(Hook::PrePlan, name, &reason).map(|_| Planning(None)),
+            Err(reason) => return self.handle_unsendable(Hook::PrePlan, name, &reason).map(|_| PendingPlan(None)),
         };
         let identity = request.prior_identity.as_ref();
-        let mut about = self.about(call, name, scope, &[&prior, &proposed], identity);
-        about.repeated =
-            self.phase() == Phase::Apply && (self.kind == HostKind::Terraform || self.previews.has(plan.as_ref()));
-        let event = |about: &About, view: &View<'_>| InstanceEvent {
-            prior_state: Some(self.state(about, &prior, view)),
-            proposed_state: Some(self.state(about, &proposed, view)),
+        let mut about = self.describe_subject(call, name, scope, &[&prior, &proposed], identity);
+        about.repeated = self.phase() == Phase::Apply
+            && (self.kind == HostKind::Terraform || self.previews.was_previewed(plan.as_ref()));
+        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
+            prior_state: Some(self.redact_state(about, &prior, view)),
+            proposed_state: Some(self.redact_state(about, &proposed, view)),
             ..InstanceEvent::default()
         };
-        let pending = self.admit(call, Hook::PrePlan, about, None, Diagnostics::new(), event).await?;
-        Ok(Planning(Some(Asked { pending, prior, plan })))
+        let pending = self.call_pre_hook(call, Hook::PrePlan, about, None, Diagnostics::new(), event).await?;
+        Ok(PendingPlan(Some(PlanContext { pending, prior, plan })))
     }
 
     /// Runs after PlanResourceChange. Returns additional diagnostics.
@@ -70,14 +70,14 @@ impl Hooks {
         &self,
         call: &Call,
         request: &PlanResourceChangeRequest,
-        planning: Planning,
+        planning: PendingPlan,
         answer: Result<&PlanResourceChangeResponse, &CallError>,
     ) -> Diagnostics {
-        let Some(Asked { pending, prior, plan }) = planning.0 else { return Diagnostics::new() };
-        let duration_ms = pending.milliseconds();
-        let Pending { mut about, mut said, .. } = pending;
-        let failed = super::failed(answer, |answer| &answer.diagnostics);
-        let planned = self.read_response(&mut about, answer.ok().map(|answer| &answer.planned_state)).await;
+        let Some(PlanContext { pending, prior, plan }) = planning.0 else { return Diagnostics::new() };
+        let duration_ms = pending.elapsed_millis();
+        let PendingRequest { mut about, mut said, .. } = pending;
+        let failed = super::has_failed(answer, |answer| &answer.diagnostics);
+        let planned = self.decode_response(&mut about, answer.ok().map(|answer| &answer.planned_state)).await;
         let planned = planned.filter(|_| !failed || answer.is_ok_and(|answer| !answer.planned_state.is_null()));
         let decision = planned.as_ref().map(|planned| {
             let paths = answer.map(|answer| answer.requires_replace.as_slice()).unwrap_or_default();
@@ -85,34 +85,34 @@ impl Hooks {
         });
         let action = decision.as_ref().map(|decision| Action::from(decision.action));
         let is_repeated = self.phase() == Phase::Apply;
-        self.stages.lock().count(|counts| match action {
+        self.stages.lock().update_counts(|counts| match action {
             // A change that is replanned during an apply is counted when it is applied.
             Some(_) if !failed && is_repeated => {}
             Some(action) if !failed => counts.add(action),
             _ => counts.failed += 1,
         });
         if action == Some(Action::Replace) {
-            self.repeats.expect(Kind::Creation, &request.type_name, self.subject(call), &request.config);
+            self.repeats.expect(RepeatKind::Creation, &request.type_name, self.subject(call), &request.config);
         }
         if pulumi_method(call) == Some(PulumiMethod::Diff) {
-            self.repeats.expect(Kind::Preview, &request.type_name, self.subject(call), &request.config);
+            self.repeats.expect(RepeatKind::Preview, &request.type_name, self.subject(call), &request.config);
         }
         let requires_replace: Vec<String> = decision
             .iter()
             .flat_map(|decision| &decision.requires_replace)
-            .map(|path| scrubbed_path(path, about.known()))
+            .map(|path| scrubbed_path(path, about.known_secrets()))
             .collect();
-        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
+        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             action,
-            prior_state: Some(self.state(&about, &prior, view)),
-            planned_state: Some(self.resulting(&about, planned.as_ref(), view)),
+            prior_state: Some(self.redact_state(&about, &prior, view)),
+            planned_state: Some(self.redact_new_state(&about, planned.as_ref(), view)),
             requires_replace: Some(requires_replace.clone()),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.ask(call, Hook::PostPlan, &about, action, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostPlan, &about, action, event).await.diagnostics);
         if let Some(plan) = plan.filter(|_| !failed && !said.has_errors()) {
             self.previews.add(plan);
         }
@@ -120,22 +120,23 @@ impl Hooks {
     }
 
     /// Whether another event already covers this plan.
-    fn is_silent_plan(&self, call: &Call, request: &PlanResourceChangeRequest, plan: Option<&String>) -> bool {
+    fn is_duplicate_plan(&self, call: &Call, request: &PlanResourceChangeRequest, plan: Option<&String>) -> bool {
         let (name, config) = (&request.type_name, &request.config);
         let is_creation = request.prior_state.is_null();
-        if call.extension::<Speculative>().is_some() || plan.is_some_and(|plan| self.previews.has_now(plan)) {
+        if call.extension::<Speculative>().is_some() || plan.is_some_and(|plan| self.previews.is_approved_in_walk(plan))
+        {
             return true;
         }
-        if is_creation && self.repeats.take(Kind::Creation, name, self.subject(call), config) {
+        if is_creation && self.repeats.take(RepeatKind::Creation, name, self.subject(call), config) {
             return true;
         }
         match pulumi_method(call) {
             Some(PulumiMethod::Read) => true,
             // This is the only plan for a resource that was absent or different in the preview.
-            Some(PulumiMethod::Create) if !call.preview() => self.previews.has(plan),
+            Some(PulumiMethod::Create) if !call.preview() => self.previews.was_previewed(plan),
             Some(PulumiMethod::Update | PulumiMethod::Delete) if !call.preview() => true,
             Some(PulumiMethod::Create | PulumiMethod::Update) => {
-                self.repeats.take(Kind::Preview, name, self.subject(call), config)
+                self.repeats.take(RepeatKind::Preview, name, self.subject(call), config)
             }
             _ => false,
         }
@@ -149,7 +150,7 @@ fn pulumi_method(call: &Call) -> Option<PulumiMethod> {
 
 impl Action {
     /// The action's name in the protocol.
-    pub(crate) fn word(self) -> &'static str {
+    pub(crate) fn protocol_name(self) -> &'static str {
         match self {
             Self::Create => "create",
             Self::Update => "update",
@@ -173,7 +174,7 @@ impl From<planning::Action> for Action {
 }
 
 /// The destroy plan for a provider without that capability: a null state, as Terraform would assume.
-pub(crate) fn plan_of_deletion(request: &PlanResourceChangeRequest) -> PlanResourceChangeResponse {
+pub(crate) fn default_destroy_plan(request: &PlanResourceChangeRequest) -> PlanResourceChangeResponse {
     PlanResourceChangeResponse {
         planned_state: request.proposed_new_state.clone(),
         planned_private: request.prior_private.clone(),

@@ -8,14 +8,14 @@ use denobridge_core::cty::Type;
 use denobridge_core::provider::PlanResourceChangeRequest;
 use parking_lot::Mutex;
 
-use crate::run::RunFolder;
+use crate::run_state::RunFolder;
 
 /// One provider's previews, from this process and earlier ones.
 #[derive(Default)]
-pub(super) struct Previews(Mutex<Known>);
+pub(super) struct Previews(Mutex<PlanHashes>);
 
 #[derive(Default)]
-struct Known {
+struct PlanHashes {
     /// The plans of a preview that finished before the provider was configured, if there was one.
     before: Option<BTreeSet<String>>,
     /// The plans of the current walk.
@@ -23,7 +23,7 @@ struct Known {
 }
 
 /// Hashes a plan's URN, type, prior state and configuration. Returns `None` if a value cannot be encoded.
-pub(super) fn plan(urn: &str, ty: &Type, request: &PlanResourceChangeRequest) -> Option<String> {
+pub(super) fn hash_plan(urn: &str, ty: &Type, request: &PlanResourceChangeRequest) -> Option<String> {
     let mut hasher = DefaultHasher::new();
     (urn, &request.type_name).hash(&mut hasher);
     for value in [&request.prior_state, &request.config] {
@@ -35,7 +35,7 @@ pub(super) fn plan(urn: &str, ty: &Type, request: &PlanResourceChangeRequest) ->
 impl Previews {
     /// Starts a walk and loads the plans of earlier walks.
     pub(super) fn begin(&self, run: &RunFolder, provider: &str) {
-        *self.0.lock() = Known { before: run.previewed(provider), now: BTreeSet::new() };
+        *self.0.lock() = PlanHashes { before: run.previewed(provider), now: BTreeSet::new() };
     }
 
     /// Records an approved plan.
@@ -44,7 +44,7 @@ impl Previews {
     }
 
     /// Whether this walk already approved the plan. Pulumi requests the same diff during and after a refresh.
-    pub(super) fn has_now(&self, plan: &String) -> bool {
+    pub(super) fn is_approved_in_walk(&self, plan: &String) -> bool {
         self.0.lock().now.contains(plan)
     }
 
@@ -55,12 +55,12 @@ impl Previews {
 
     /// Whether a plan or preview finished before this walk. The implicit plan stage of an update without a preview does not
     /// count.
-    pub(super) fn has_ended(&self) -> bool {
+    pub(super) fn has_earlier_preview(&self) -> bool {
         self.0.lock().before.is_some()
     }
 
     /// Whether this was planned in the preview.
-    pub(super) fn has(&self, plan: Option<&String>) -> bool {
+    pub(super) fn was_previewed(&self, plan: Option<&String>) -> bool {
         self.0.lock().before.as_ref().zip(plan).is_some_and(|(before, plan)| before.contains(plan))
     }
 }

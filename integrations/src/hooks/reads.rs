@@ -9,16 +9,16 @@ use denobridge_core::provider::{
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics, DynamicValue};
 
-use super::{About, Hooks, Pending};
+use super::{Hooks, PendingRequest, RequestSubject};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::View;
 
 /// An approved read.
-pub(crate) struct Reading(Option<Asked>);
+pub(crate) struct PendingRead(Option<ReadContext>);
 
-struct Asked {
-    pending: Pending,
+struct ReadContext {
+    pending: PendingRequest,
     config: Value,
 }
 
@@ -31,33 +31,33 @@ impl Hooks {
         &self,
         call: &Call,
         request: &ReadDataSourceRequest,
-    ) -> Result<Reading, Diagnostics> {
+    ) -> Result<PendingRead, Diagnostics> {
         let of = (Hook::PreReadDataSource, SchemaKind::DataSource);
-        self.before_reading(call, of, &request.type_name, &request.config).await
+        self.call_pre_read_hook(call, of, &request.type_name, &request.config).await
     }
 
     /// Runs after ReadDataSource. Returns additional diagnostics.
     pub(crate) async fn after_read(
         &self,
         call: &Call,
-        reading: Reading,
+        reading: PendingRead,
         answer: Result<&ReadDataSourceResponse, &CallError>,
     ) -> Diagnostics {
-        let Some(Asked { pending, config }) = reading.0 else { return Diagnostics::new() };
-        let duration_ms = pending.milliseconds();
-        let Pending { mut about, mut said, .. } = pending;
-        let failed = super::failed(answer, |answer| &answer.diagnostics);
-        self.stages.lock().count(|counts| *(if failed { &mut counts.failed } else { &mut counts.read }) += 1);
-        let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.state)).await;
-        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
+        let Some(ReadContext { pending, config }) = reading.0 else { return Diagnostics::new() };
+        let duration_ms = pending.elapsed_millis();
+        let PendingRequest { mut about, mut said, .. } = pending;
+        let failed = super::has_failed(answer, |answer| &answer.diagnostics);
+        self.stages.lock().update_counts(|counts| *(if failed { &mut counts.failed } else { &mut counts.read }) += 1);
+        let new = self.decode_response(&mut about, answer.ok().map(|answer| &answer.state)).await;
+        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
-            config: Some(self.state(&about, &config, view)),
-            new_state: Some(self.resulting(&about, new.as_ref(), view)),
+            config: Some(self.redact_state(&about, &config, view)),
+            new_state: Some(self.redact_new_state(&about, new.as_ref(), view)),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.ask(call, Hook::PostReadDataSource, &about, None, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostReadDataSource, &about, None, event).await.diagnostics);
         said
     }
 
@@ -69,61 +69,61 @@ impl Hooks {
         &self,
         call: &Call,
         request: &OpenEphemeralResourceRequest,
-    ) -> Result<Reading, Diagnostics> {
+    ) -> Result<PendingRead, Diagnostics> {
         let of = (Hook::PreOpenEphemeral, SchemaKind::EphemeralResource);
-        self.before_reading(call, of, &request.type_name, &request.config).await
+        self.call_pre_read_hook(call, of, &request.type_name, &request.config).await
     }
 
     /// Runs after OpenEphemeralResource. Returns additional diagnostics. Integrations never receive the result.
     pub(crate) async fn after_open(
         &self,
         call: &Call,
-        reading: Reading,
+        reading: PendingRead,
         answer: Result<&OpenEphemeralResourceResponse, &CallError>,
     ) -> Diagnostics {
-        let Some(Asked { pending, config }) = reading.0 else { return Diagnostics::new() };
-        let duration_ms = pending.milliseconds();
-        let Pending { about, mut said, .. } = pending;
+        let Some(ReadContext { pending, config }) = reading.0 else { return Diagnostics::new() };
+        let duration_ms = pending.elapsed_millis();
+        let PendingRequest { about, mut said, .. } = pending;
         if let Some(result) = answer.ok().and_then(|answer| answer.result.decode(about.ty()).ok()) {
-            about.known().learn_ephemeral(about.block(), &config, &result);
+            about.known_secrets().register_ephemeral(about.block(), &config, &result);
             self.engine.sync_secrets().await;
         }
-        if super::failed(answer, |answer| &answer.diagnostics) {
-            self.stages.lock().count(|counts| counts.failed += 1);
+        if super::has_failed(answer, |answer| &answer.diagnostics) {
+            self.stages.lock().update_counts(|counts| counts.failed += 1);
         }
-        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
+        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
-            config: Some(self.state(&about, &config, view)),
+            config: Some(self.redact_state(&about, &config, view)),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.ask(call, Hook::PostOpenEphemeral, &about, None, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostOpenEphemeral, &about, None, event).await.diagnostics);
         said
     }
 
-    async fn before_reading(
+    async fn call_pre_read_hook(
         &self,
         call: &Call,
         (hook, kind): (Hook, SchemaKind),
         type_name: &Arc<str>,
         config: &DynamicValue,
-    ) -> Result<Reading, Diagnostics> {
+    ) -> Result<PendingRead, Diagnostics> {
         let Some(component) = self.component(kind, type_name) else {
             return self
-                .refused(hook, type_name, "the provider returned no schema for this type")
-                .map(|_| Reading(None));
+                .handle_unsendable(hook, type_name, "the provider returned no schema for this type")
+                .map(|_| PendingRead(None));
         };
-        let (scope, [config]) = match self.read(component, [config]).await {
+        let (scope, [config]) = match self.decode_request(component, [config]).await {
             Ok(values) => values,
-            Err(reason) => return self.refused(hook, type_name, &reason).map(|_| Reading(None)),
+            Err(reason) => return self.handle_unsendable(hook, type_name, &reason).map(|_| PendingRead(None)),
         };
-        let about = self.about(call, type_name, scope, &[&config], None);
-        let event = |about: &About, view: &View<'_>| InstanceEvent {
-            config: Some(self.state(about, &config, view)),
+        let about = self.describe_subject(call, type_name, scope, &[&config], None);
+        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
+            config: Some(self.redact_state(about, &config, view)),
             ..InstanceEvent::default()
         };
-        let pending = self.admit(call, hook, about, None, Diagnostics::new(), event).await?;
-        Ok(Reading(Some(Asked { pending, config })))
+        let pending = self.call_pre_hook(call, hook, about, None, Diagnostics::new(), event).await?;
+        Ok(PendingRead(Some(ReadContext { pending, config })))
     }
 }

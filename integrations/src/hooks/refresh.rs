@@ -5,17 +5,17 @@ use denobridge_core::provider::{ImportResourceStateResponse, ReadResourceRequest
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics, DynamicValue};
 
-use super::about::Component;
-use super::{About, Hooks, Pending};
+use super::subject::Component;
+use super::{Hooks, PendingRequest, RequestSubject};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::{self, View};
 
 /// An approved refresh.
-pub(crate) struct Refreshing(Option<Asked>);
+pub(crate) struct PendingRefresh(Option<RefreshContext>);
 
-struct Asked {
-    pending: Pending,
+struct RefreshContext {
+    pending: PendingRequest,
     prior: Value,
     import: bool,
 }
@@ -43,59 +43,61 @@ impl Hooks {
         &self,
         call: &Call,
         request: &ReadResourceRequest,
-    ) -> Result<Refreshing, Diagnostics> {
+    ) -> Result<PendingRefresh, Diagnostics> {
         let name = &request.type_name;
         let Some(component) = self.component(SchemaKind::Resource, name) else {
             return self
-                .refused(Hook::PreRefresh, name, "the provider returned no schema for this type")
-                .map(|_| Refreshing(None));
+                .handle_unsendable(Hook::PreRefresh, name, "the provider returned no schema for this type")
+                .map(|_| PendingRefresh(None));
         };
-        let (scope, [prior]) = match self.read(component, [&request.current_state]).await {
+        let (scope, [prior]) = match self.decode_request(component, [&request.current_state]).await {
             Ok(values) => values,
-            Err(reason) => return self.refused(Hook::PreRefresh, name, &reason).map(|_| Refreshing(None)),
+            Err(reason) => {
+                return self.handle_unsendable(Hook::PreRefresh, name, &reason).map(|_| PendingRefresh(None));
+            }
         };
         let import = self.is_import(name, &scope.component, &prior);
         let identity = request.current_identity.as_ref();
-        let about = self.about(call, name, scope, &[&prior], identity);
-        let event = |about: &About, view: &View<'_>| InstanceEvent {
-            prior_state: Some(self.state(about, &prior, view)),
+        let about = self.describe_subject(call, name, scope, &[&prior], identity);
+        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
+            prior_state: Some(self.redact_state(about, &prior, view)),
             import: Some(import),
             ..InstanceEvent::default()
         };
-        let pending = self.admit(call, Hook::PreRefresh, about, None, Diagnostics::new(), event).await?;
-        Ok(Refreshing(Some(Asked { pending, prior, import })))
+        let pending = self.call_pre_hook(call, Hook::PreRefresh, about, None, Diagnostics::new(), event).await?;
+        Ok(PendingRefresh(Some(RefreshContext { pending, prior, import })))
     }
 
     /// Runs after ReadResource. Returns additional diagnostics.
     pub(crate) async fn after_refresh(
         &self,
         call: &Call,
-        refreshing: Refreshing,
+        refreshing: PendingRefresh,
         answer: Result<&ReadResourceResponse, &CallError>,
     ) -> Diagnostics {
-        let Some(Asked { pending, prior, import }) = refreshing.0 else { return Diagnostics::new() };
-        let duration_ms = pending.milliseconds();
-        let Pending { mut about, mut said, .. } = pending;
-        let failed = super::failed(answer, |answer| &answer.diagnostics);
-        let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
+        let Some(RefreshContext { pending, prior, import }) = refreshing.0 else { return Diagnostics::new() };
+        let duration_ms = pending.elapsed_millis();
+        let PendingRequest { mut about, mut said, .. } = pending;
+        let failed = super::has_failed(answer, |answer| &answer.diagnostics);
+        let new = self.decode_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
         let new = new.filter(|_| !failed);
         if failed {
-            self.stages.lock().count(|counts| counts.failed += 1);
+            self.stages.lock().update_counts(|counts| counts.failed += 1);
         }
-        let known = about.known();
+        let known = about.known_secrets();
         // An imported resource has no earlier state to drift from.
         let drift = new.as_ref().filter(|_| !import).map(|new| redaction::drift(about.block(), &prior, new, known));
-        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
+        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
-            prior_state: Some(self.state(&about, &prior, view)),
-            new_state: Some(self.resulting(&about, new.as_ref(), view)),
+            prior_state: Some(self.redact_state(&about, &prior, view)),
+            new_state: Some(self.redact_new_state(&about, new.as_ref(), view)),
             drift: Some(drift.clone().unwrap_or_default()),
             import: Some(import),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.ask(call, Hook::PostRefresh, &about, None, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostRefresh, &about, None, event).await.diagnostics);
         said
     }
 }

@@ -7,34 +7,34 @@ use parking_lot::Mutex;
 
 /// The plan requests that are expected to repeat.
 #[derive(Default)]
-pub(super) struct Repeats(Mutex<Vec<Expected>>);
+pub(super) struct RepeatTracker(Mutex<Vec<ExpectedPlan>>);
 
-struct Expected {
+struct ExpectedPlan {
     type_name: Arc<str>,
     /// The Pulumi URN.
     subject: Option<Arc<str>>,
     config: DynamicValue,
-    kind: Kind,
+    kind: RepeatKind,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum RepeatKind {
     /// The second half of a replacement: the same configuration without a prior state.
     Creation,
     /// Pulumi's preview of an update, which repeats the diff.
     Preview,
 }
 
-impl Repeats {
+impl RepeatTracker {
     /// Expects a plan of this configuration once more.
-    pub(super) fn expect(&self, kind: Kind, type_name: &Arc<str>, subject: Option<&str>, config: &DynamicValue) {
+    pub(super) fn expect(&self, kind: RepeatKind, type_name: &Arc<str>, subject: Option<&str>, config: &DynamicValue) {
         let (type_name, subject) = (Arc::clone(type_name), subject.map(Into::into));
-        let expected = Expected { type_name, subject, config: config.clone(), kind };
+        let expected = ExpectedPlan { type_name, subject, config: config.clone(), kind };
         self.0.lock().push(expected);
     }
 
     /// Consumes a matching expectation. Returns whether there was one.
-    pub(super) fn take(&self, kind: Kind, type_name: &str, subject: Option<&str>, config: &DynamicValue) -> bool {
+    pub(super) fn take(&self, kind: RepeatKind, type_name: &str, subject: Option<&str>, config: &DynamicValue) -> bool {
         let mut expected = self.0.lock();
         let found = expected.iter().position(|expected| {
             expected.kind == kind

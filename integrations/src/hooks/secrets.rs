@@ -10,26 +10,26 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::mask::carry_marks;
 
 use super::Hooks;
-use super::about::{About, Component};
+use super::subject::{Component, RequestSubject};
 use crate::engine::Label;
-use crate::redaction::{Known, ShortSecrets};
+use crate::redaction::{KnownSecrets, ShortSecrets};
 
 /// How often to read an invalid state file. Terraform rewrites the file in place during an apply.
 const READ_ATTEMPTS: usize = 3;
-const READ_PAUSE: Duration = Duration::from_millis(50);
+const READ_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The result of reading Terraform's state for one graph walk.
 pub(super) type StoredSecrets = tokio::sync::OnceCell<Result<ShortSecrets, String>>;
 
 /// Everything that determines which parts of one request and its response are secret.
-pub(super) struct Scope {
+pub(super) struct SecretScope {
     pub(super) component: Arc<Component>,
-    pub(super) known: Known,
+    pub(super) known: KnownSecrets,
     /// The request values whose marks apply to the response. Marks do not cross the provider protocol.
     inputs: Vec<Value>,
 }
 
-impl Scope {
+impl SecretScope {
     fn mark(&self, value: Value) -> Value {
         self.inputs.iter().fold(value, |value, input| carry_marks(input, value))
     }
@@ -37,12 +37,12 @@ impl Scope {
 
 impl Hooks {
     /// Decodes the values of a request. If there are several, the first is the prior state.
-    pub(super) async fn read<const N: usize>(
+    pub(super) async fn decode_request<const N: usize>(
         &self,
         component: Arc<Component>,
         encoded: [&DynamicValue; N],
-    ) -> Result<(Scope, [Value; N]), String> {
-        let known = self.engine.known().scoped();
+    ) -> Result<(SecretScope, [Value; N]), String> {
+        let known = self.engine.known_secrets().scoped();
         let mut values = encoded.map(|_| Value::null(Type::Dynamic));
         for (value, encoded) in values.iter_mut().zip(encoded) {
             *value = encoded.decode(&component.ty).map_err(|error| error.to_string())?;
@@ -59,23 +59,27 @@ impl Hooks {
         if inputs.is_empty() {
             inputs.extend(values.first().cloned());
         }
-        let scope = Scope { component, known, inputs };
+        let scope = SecretScope { component, known, inputs };
         let values = values.map(|value| scope.mark(value));
         Ok((scope, values))
     }
 
     /// Decodes the state in a response and restores the request's marks on it.
-    pub(super) async fn read_response(&self, about: &mut About, encoded: Option<&DynamicValue>) -> Option<Value> {
+    pub(super) async fn decode_response(
+        &self,
+        about: &mut RequestSubject,
+        encoded: Option<&DynamicValue>,
+    ) -> Option<Value> {
         let encoded = encoded?;
         let state = encoded.decode(about.ty()).ok().map(|state| about.scope.mark(state));
         // Diagnostics can quote the secrets of an invalid state.
         let readable = state.clone().unwrap_or_else(|| Value::object(encoded.decode_valid_attributes(about.ty())));
-        about.known().learn(about.block(), &readable);
+        about.known_secrets().learn(about.block(), &readable);
         self.engine.sync_secrets().await;
 
         // The response may be the first to show that the ID is a secret.
-        let About { resource, label, scope, .. } = about;
-        if resource.id.take_if(|id| scope.known.hides(id)).is_some() {
+        let RequestSubject { resource, label, scope, .. } = about;
+        if resource.id.take_if(|id| scope.known.would_redact(id)).is_some() {
             resource.identity = None;
             *label = Label::address(resource.address.as_ref().unwrap_or(&resource.type_name));
         }
@@ -89,13 +93,13 @@ impl Hooks {
 
     /// Under `denobridge run`, collects the secrets of all providers from a local state file. Any other state is loaded by
     /// the first request that needs it.
-    pub(crate) fn learn_state_file(&self) {
+    pub(crate) fn collect_state_file_secrets(&self) {
         let short = if self.engine.shares_secrets() { self.read_state_file() } else { None };
         *self.stored_secrets.lock() = Arc::new(StoredSecrets::new_with(short.map(Ok)));
     }
 
     /// Collects the secrets in the state if it has not been read yet. A failure is reported by the next resource request.
-    pub(crate) async fn learn_stored_secrets(&self) {
+    pub(crate) async fn collect_stored_secrets(&self) {
         self.stored_secrets().get_or_init(|| self.load_state()).await;
     }
 
@@ -107,7 +111,7 @@ impl Hooks {
     fn read_state_file(&self) -> Option<ShortSecrets> {
         match std::fs::read(self.state_file()?) {
             Err(error) if error.kind() == ErrorKind::NotFound => Some(ShortSecrets::default()),
-            state => self.engine.known().learn_state(&state.ok()?),
+            state => self.engine.known_secrets().register_state(&state.ok()?),
         }
     }
 
@@ -121,13 +125,13 @@ impl Hooks {
                 if let Some(short) = self.read_state_file() {
                     return Ok(short);
                 }
-                tokio::time::sleep(READ_PAUSE).await;
+                tokio::time::sleep(READ_RETRY_DELAY).await;
             }
         }
         let short = source.pull().await.and_then(|state| {
             self.engine
-                .known()
-                .learn_state(&state)
+                .known_secrets()
+                .register_state(&state)
                 .ok_or_else(|| "`state pull` printed an unsupported format".to_owned())
         });
         short.map_err(|reason| format!("cannot find the sensitive values in the state: {reason}"))

@@ -6,7 +6,7 @@ use crate::protocol::{Counts, Operation, Phase, Stage};
 
 /// A stage that has begun.
 #[derive(Clone, Debug)]
-struct Open {
+struct OpenStage {
     stage: Stage,
     began: Instant,
     counts: Counts,
@@ -15,7 +15,7 @@ struct Open {
 /// The stages of one provider process.
 #[derive(Debug, Default)]
 pub(super) struct Stages {
-    open: Option<Open>,
+    open: Option<OpenStage>,
     pass: Option<u32>,
     is_apply: bool,
 }
@@ -26,14 +26,14 @@ impl Stages {
     }
 
     /// The stage that has begun and not ended.
-    pub(super) fn open(&self) -> Option<Stage> {
+    pub(super) fn open_stage(&self) -> Option<Stage> {
         self.open.as_ref().map(|open| open.stage)
     }
 
     pub(super) fn begin(&mut self, stage: Stage, pass: u32) {
         self.is_apply = stage == Stage::Apply;
         self.pass = Some(pass);
-        self.open = Some(Open { stage, began: Instant::now(), counts: Counts::default() });
+        self.open = Some(OpenStage { stage, began: Instant::now(), counts: Counts::default() });
     }
 
     pub(super) fn end(&mut self) {
@@ -41,7 +41,7 @@ impl Stages {
     }
 
     /// The counts and elapsed time of the open stage.
-    pub(super) fn so_far(&self) -> Option<(Counts, Duration)> {
+    pub(super) fn progress(&self) -> Option<(Counts, Duration)> {
         self.open.as_ref().map(|open| (open.counts, open.began.elapsed()))
     }
 
@@ -55,7 +55,7 @@ impl Stages {
 
     /// The operation from the command line, falling back to the one that the open stage implies.
     pub(super) fn operation(&self, said: Operation) -> Operation {
-        match (said, self.open()) {
+        match (said, self.open_stage()) {
             (Operation::Unknown, Some(Stage::Apply)) => Operation::Apply,
             (Operation::Unknown, Some(Stage::Plan)) => Operation::Plan,
             (said, _) => said,
@@ -63,7 +63,7 @@ impl Stages {
     }
 
     /// Updates the counts of the open stage.
-    pub(super) fn count(&mut self, count: impl FnOnce(&mut Counts)) {
+    pub(super) fn update_counts(&mut self, count: impl FnOnce(&mut Counts)) {
         if let Some(open) = &mut self.open {
             count(&mut open.counts);
         }

@@ -9,61 +9,61 @@ use denobridge_process::rpc::Tail;
 use parking_lot::Mutex;
 
 use super::limits::Limits;
-use super::text::{one_line, redacted_line};
+use super::text::{redacted_line, to_single_line};
 use crate::protocol::LogMessage;
-use crate::redaction::Known;
+use crate::redaction::KnownSecrets;
 
 /// How many bytes of a stderr line are read and redacted. The rest of the line is discarded.
-pub(super) const LONGEST_STDERR_LINE: usize = 1 << 20;
+pub(super) const MAX_STDERR_LINE_BYTES: usize = 1 << 20;
 
 /// The maximum length of a log line, in characters.
-const LOGGED_CHARACTERS: usize = 16 << 10;
+const MAX_LOG_CHARS: usize = 16 << 10;
 
 /// How many lines of standard error are kept for errors.
-const KEPT_LINES: u64 = 10;
+const RECENT_LINES: u64 = 10;
 
 /// The maximum length of each stored line, in characters.
-const KEPT_CHARACTERS: usize = 300;
+const MAX_RECENT_LINE_CHARS: usize = 300;
 
 /// The log of one integration and the recent stderr output of its current process.
 pub(super) struct ChildLog {
     sink: Arc<dyn LogSink>,
     module: String,
-    known: Known,
-    allowance: Mutex<Allowance>,
+    known: KnownSecrets,
+    allowance: Mutex<TokenBucket>,
     stderr: Tail,
 }
 
 impl ChildLog {
-    pub(super) fn new(sink: Arc<dyn LogSink>, integration: &str, limits: &Limits, known: Known) -> Self {
-        let allowance = Mutex::new(Allowance::new(limits));
+    pub(super) fn new(sink: Arc<dyn LogSink>, integration: &str, limits: &Limits, known: KnownSecrets) -> Self {
+        let allowance = Mutex::new(TokenBucket::new(limits));
         Self { sink, module: format!("integration.{integration}"), known, allowance, stderr: Tail::default() }
     }
 
     /// The secrets to redact from the child's output.
-    pub(super) fn known(&self) -> &Known {
+    pub(super) fn known_secrets(&self) -> &KnownSecrets {
         &self.known
     }
 
     /// Discards the stderr output of the previous process.
-    pub(super) fn begin(&self) {
+    pub(super) fn reset(&self) {
         self.stderr.clear();
     }
 
     /// Logs a line of stderr.
-    pub(super) fn standard_error(&self, line: &[u8]) {
+    pub(super) fn log_stderr(&self, line: &[u8]) {
         // Deno prints the URL of a remote script, which may contain credentials.
         let line = redact_urls(&self.known.scrub(&String::from_utf8_lossy(line)));
-        let line = redacted_line(&line, LOGGED_CHARACTERS, &self.known);
+        let line = redacted_line(&line, MAX_LOG_CHARS, &self.known);
         if line.is_empty() {
             return;
         }
-        self.stderr.push(one_line(&line, KEPT_CHARACTERS));
+        self.stderr.push(to_single_line(&line, MAX_RECENT_LINE_CHARS));
         self.write(LogLevel::Debug, &line);
     }
 
     /// Handles a `log` notification.
-    pub(super) fn message(&self, message: &LogMessage) {
+    pub(super) fn log_notification(&self, message: &LogMessage) {
         let level = match message.level.to_ascii_lowercase().as_str() {
             "trace" => LogLevel::Trace,
             "debug" => LogLevel::Debug,
@@ -71,11 +71,11 @@ impl ChildLog {
             "error" => LogLevel::Error,
             _ => LogLevel::Info,
         };
-        self.write(level, &redacted_line(&message.message, LOGGED_CHARACTERS, &self.known));
+        self.write(level, &redacted_line(&message.message, MAX_LOG_CHARS, &self.known));
     }
 
     /// Logs a lifecycle event, bypassing the rate limit.
-    pub(super) fn note(&self, level: LogLevel, line: &str) {
+    pub(super) fn log_lifecycle(&self, level: LogLevel, line: &str) {
         if self.sink.enabled(level) {
             self.sink.log(level, &self.module, line, &[]);
         }
@@ -95,13 +95,13 @@ impl ChildLog {
     }
 
     /// Recent stderr output.
-    pub(super) fn last_lines(&self) -> Vec<String> {
-        self.stderr.last(KEPT_LINES)
+    pub(super) fn recent_stderr(&self) -> Vec<String> {
+        self.stderr.last(RECENT_LINES)
     }
 }
 
 /// A token bucket for log lines.
-struct Allowance {
+struct TokenBucket {
     burst: f64,
     rate: f64,
     left: f64,
@@ -109,7 +109,7 @@ struct Allowance {
     left_out: u64,
 }
 
-impl Allowance {
+impl TokenBucket {
     fn new(limits: &Limits) -> Self {
         let burst = f64::from(limits.log_burst);
         Self { burst, rate: f64::from(limits.log_rate), left: burst, since: Instant::now(), left_out: 0 }
@@ -137,9 +137,9 @@ mod tests {
     #[test]
     fn rate_limit_counts_dropped_lines() {
         let limits = Limits { log_burst: 3, log_rate: 2, ..Limits::default() };
-        let mut allowance = Allowance::new(&limits);
+        let mut allowance = TokenBucket::new(&limits);
         let start = allowance.since;
-        let taken = |allowance: &mut Allowance, after| {
+        let taken = |allowance: &mut TokenBucket, after| {
             (0..5).map(|_| allowance.take(start + Duration::from_secs(after))).collect::<Vec<_>>()
         };
         assert_eq!(taken(&mut allowance, 0), [Some(0), Some(0), Some(0), None, None]);

@@ -14,29 +14,29 @@ use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::agreement::{self, Agreement, Hooks};
 use super::child_log::ChildLog;
 use super::failure::{Exit, Failure};
 use super::incoming::{METHOD_NOT_FOUND, RpcError, excerpt};
 use super::launcher::Launcher;
 use super::limits::Limits;
-use super::session::{Lost, Session};
+use super::session::{NoResponse, Session};
+use super::subscription::{self, HookSet, Subscription};
 use crate::Hook;
 use crate::configuration::{FailMode, Integration};
 use crate::protocol::{Action, HookResult, Initialize, ShutdownReason, Status};
-use crate::redaction::Known;
+use crate::redaction::KnownSecrets;
 
 /// A client for one integration.
 pub struct Client {
-    setup: Arc<Setup>,
+    setup: Arc<LaunchSettings>,
     /// The hooks that are both available and allowed by the configuration.
-    possible: Hooks,
+    possible: HookSet,
     in_flight: Semaphore,
     lifecycle: Mutex<Lifecycle>,
 }
 
 /// The settings for starting a process.
-struct Setup {
+struct LaunchSettings {
     integration: Arc<Integration>,
     launcher: Arc<dyn Launcher>,
     hello: Initialize,
@@ -47,9 +47,9 @@ struct Setup {
 struct Lifecycle {
     state: State,
     /// The subscriptions of the most recent process.
-    agreement: Option<Arc<Agreement>>,
+    agreement: Option<Arc<Subscription>>,
     /// Subscribed hooks that are not implemented.
-    dropped: Hooks,
+    dropped: HookSet,
     restarts: u32,
     /// The number of consecutive timeouts.
     timeouts: u32,
@@ -60,7 +60,7 @@ struct Lifecycle {
 enum State {
     /// Not started yet.
     Idle,
-    Starting(Start),
+    Starting(StartupTask),
     Running(Arc<Session>),
     /// Receives no more hooks. A running process still receives `shutdown`.
     Disabled {
@@ -72,16 +72,16 @@ enum State {
 
 /// A startup task that callers share. It continues even if they stop waiting.
 #[derive(Clone)]
-struct Start {
-    outcome: Shared<BoxFuture<'static, Result<Started, Failure>>>,
+struct StartupTask {
+    outcome: Shared<BoxFuture<'static, Result<ReadyProcess, Failure>>>,
     task: AbortHandle,
 }
 
 /// A process that is ready.
 #[derive(Clone)]
-struct Started {
+struct ReadyProcess {
     session: Arc<Session>,
-    agreement: Arc<Agreement>,
+    agreement: Arc<Subscription>,
 }
 
 impl Client {
@@ -94,32 +94,32 @@ impl Client {
         limits: Limits,
         log: Arc<dyn LogSink>,
     ) -> Arc<Self> {
-        Self::redacting(integration, launcher, hello, limits, log, Known::default())
+        Self::with_secrets(integration, launcher, hello, limits, log, KnownSecrets::default())
     }
 
     /// Like [`new`](Self::new), but redacts `known` from the integration's log and failures.
-    pub(crate) fn redacting(
+    pub(crate) fn with_secrets(
         integration: Arc<Integration>,
         launcher: Arc<dyn Launcher>,
         hello: Initialize,
         limits: Limits,
         log: Arc<dyn LogSink>,
-        known: Known,
+        known: KnownSecrets,
     ) -> Arc<Self> {
         let lifecycle = Lifecycle {
             state: State::Idle,
             agreement: None,
-            dropped: Hooks::default(),
+            dropped: HookSet::default(),
             restarts: 0,
             timeouts: 0,
             remarks: Vec::new(),
             reported: BTreeSet::new(),
         };
         Arc::new(Self {
-            possible: Hooks::possible(&integration, &hello),
+            possible: HookSet::available(&integration, &hello),
             in_flight: Semaphore::new(limits.in_flight),
             lifecycle: Mutex::new(lifecycle),
-            setup: Arc::new(Setup {
+            setup: Arc::new(LaunchSettings {
                 log: Arc::new(ChildLog::new(log, &integration.name, &limits, known)),
                 integration,
                 launcher,
@@ -151,13 +151,13 @@ impl Client {
             return None;
         }
         if self.lifecycle.lock().agreement.is_none() {
-            let step = self.lifecycle.lock().step(&self.setup);
+            let step = self.lifecycle.lock().next_step(&self.setup);
             if let Step::Wait(start) = step {
                 let started = start.outcome.clone().await.ok()?;
-                self.lifecycle.lock().settle(&self.setup, &start, Ok(started));
+                self.lifecycle.lock().record_startup(&self.setup, &start, Ok(started));
             }
         }
-        let (cause, hint) = self.lifecycle.lock().agreement.as_ref()?.why_unusable()?;
+        let (cause, hint) = self.lifecycle.lock().agreement.as_ref()?.unusable_reason()?;
         let messages = vec![format!("the integration cannot be enforced: {cause}"), format!("hint: {hint}")];
         Some(HookResult { status: Status::Fail, messages: Some(messages), ..empty_pass() })
     }
@@ -165,8 +165,11 @@ impl Client {
     /// Adds a warning for each part of the filter that can match nothing, unless the whole integration is unusable.
     pub(crate) fn check_filter(&self, types: &[Arc<str>]) {
         let mut lifecycle = self.lifecycle.lock();
-        let agreement = lifecycle.agreement.clone().filter(|agreement| agreement.why_unusable().is_none());
-        agreement.iter().flat_map(|agreement| agreement.unmatchable(types)).for_each(|remark| lifecycle.remark(remark));
+        let agreement = lifecycle.agreement.clone().filter(|agreement| agreement.unusable_reason().is_none());
+        agreement
+            .iter()
+            .flat_map(|agreement| agreement.filter_warnings(types))
+            .for_each(|remark| lifecycle.add_warning(remark));
     }
 
     /// Whether the integration has started and is called at this hook.
@@ -190,11 +193,11 @@ impl Client {
             lifecycle.agreement.clone()
         };
         if let Some(agreement) = known {
-            return Ok(agreement.wants(hook, type_name, action));
+            return Ok(agreement.matches(hook, type_name, action));
         }
         self.session().await?;
         let agreement = self.lifecycle.lock().agreement.clone();
-        Ok(agreement.is_some_and(|agreement| agreement.wants(hook, type_name, action)))
+        Ok(agreement.is_some_and(|agreement| agreement.matches(hook, type_name, action)))
     }
 
     /// Calls a hook with JSON-encoded `params`, which integrations may share. The timeout excludes time spent waiting for
@@ -214,16 +217,19 @@ impl Client {
         let deadline = Instant::now() + limit;
         loop {
             let reply = session.call(method, Arc::clone(params), deadline).await;
-            self.count(&reply);
+            self.track_timeouts(&reply);
             match reply {
-                Ok(Ok(result)) => return read(method, result, self.setup.log.known()),
+                Ok(Ok(result)) => return parse_hook_result(method, result, self.setup.log.known_secrets()),
                 Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => return Ok(empty_pass()),
                 Ok(Err(error)) => {
-                    return Err(Failure::Error { method, error: error.text(self.setup.log.known()).into() });
+                    return Err(Failure::Error {
+                        method,
+                        error: error.describe(self.setup.log.known_secrets()).into(),
+                    });
                 }
-                Err(Lost::TimedOut) => return Err(Failure::Timeout { method, limit }),
-                Err(Lost::Fault(what)) => return Err(Failure::Protocol { what }),
-                Err(Lost::Ended(exit)) => session = self.another(method, exit, deadline).await?,
+                Err(NoResponse::TimedOut) => return Err(Failure::Timeout { method, limit }),
+                Err(NoResponse::ProtocolViolation(what)) => return Err(Failure::Protocol { what }),
+                Err(NoResponse::Exited(exit)) => session = self.replacement_session(method, exit, deadline).await?,
             }
         }
     }
@@ -246,7 +252,7 @@ impl Client {
         let state = std::mem::replace(&mut self.lifecycle.lock().state, State::ShutDown);
         match state {
             State::Running(session) | State::Disabled { session: Some(session), .. } => {
-                session.shut_down(reason).await;
+                session.shutdown(reason).await;
             }
             // Aborting the task drops and kills the process.
             State::Starting(start) => start.task.abort(),
@@ -255,7 +261,12 @@ impl Client {
     }
 
     /// Returns a replacement for a process that exited during a call.
-    async fn another(&self, method: &'static str, exit: Arc<Exit>, deadline: Instant) -> Result<Arc<Session>, Failure> {
+    async fn replacement_session(
+        &self,
+        method: &'static str,
+        exit: Arc<Exit>,
+        deadline: Instant,
+    ) -> Result<Arc<Session>, Failure> {
         match timeout_at(deadline, self.session()).await {
             Ok(Ok(session)) => Ok(session),
             Ok(Err(Failure::ShutDown)) => Err(Failure::ShutDown),
@@ -269,14 +280,14 @@ impl Client {
         loop {
             let start = {
                 let mut lifecycle = self.lifecycle.lock();
-                match lifecycle.step(&self.setup) {
+                match lifecycle.next_step(&self.setup) {
                     Step::Ready(session) => return Ok(session),
                     Step::Failed(failure) => return Err(failure),
                     Step::Wait(start) => start,
                 }
             };
             let outcome = start.outcome.clone().await;
-            if let Some(failure) = self.lifecycle.lock().settle(&self.setup, &start, outcome) {
+            if let Some(failure) = self.lifecycle.lock().record_startup(&self.setup, &start, outcome) {
                 return Err(failure);
             }
         }
@@ -284,18 +295,18 @@ impl Client {
 
     /// Counts consecutive timeouts. A soft integration is eventually disabled, because it would delay every step for no
     /// result. A hard integration is never disabled this way, because the run cannot proceed without it.
-    fn count(&self, reply: &Result<Result<Json, RpcError>, Lost>) {
+    fn track_timeouts(&self, reply: &Result<Result<Json, RpcError>, NoResponse>) {
         let integration = &self.setup.integration;
         let mut lifecycle = self.lifecycle.lock();
         match reply {
-            Err(Lost::TimedOut) => lifecycle.timeouts += 1,
+            Err(NoResponse::TimedOut) => lifecycle.timeouts += 1,
             // A crash does not affect the count.
-            Err(Lost::Ended(_)) => return,
+            Err(NoResponse::Exited(_)) => return,
             _ => lifecycle.timeouts = 0,
         }
         let limit = integration.give_up_after;
         if integration.fail_mode == FailMode::Soft && limit > 0 && lifecycle.timeouts >= limit {
-            lifecycle.silence(Failure::Slow { calls: limit, limit: integration.timeout });
+            lifecycle.disable_without_stopping(Failure::Slow { calls: limit, limit: integration.timeout });
         }
     }
 
@@ -306,7 +317,7 @@ impl Client {
             return false;
         }
         lifecycle.dropped.insert(hook);
-        lifecycle.remark(agreement::remark_on_dropped(hook));
+        lifecycle.add_warning(subscription::unimplemented_hook_warning(hook));
         true
     }
 }
@@ -315,21 +326,24 @@ impl Client {
 enum Step {
     Ready(Arc<Session>),
     Failed(Failure),
-    Wait(Start),
+    Wait(StartupTask),
 }
 
 impl Lifecycle {
     fn usable_hooks(&self) -> impl Iterator<Item = Hook> {
-        self.agreement.iter().flat_map(|agreement| agreement.usable()).filter(|hook| !self.dropped.contains(*hook))
+        self.agreement
+            .iter()
+            .flat_map(|agreement| agreement.usable_hooks())
+            .filter(|hook| !self.dropped.contains(*hook))
     }
 
     /// Returns the next step, starting a process if necessary.
-    fn step(&mut self, setup: &Arc<Setup>) -> Step {
+    fn next_step(&mut self, setup: &Arc<LaunchSettings>) -> Step {
         let start = match &self.state {
-            State::Running(session) if !session.has_ended() => return Step::Ready(Arc::clone(session)),
+            State::Running(session) if !session.has_exited() => return Step::Ready(Arc::clone(session)),
             State::Running(session) if self.restarts < setup.limits.restarts => {
                 let ended = Arc::clone(session);
-                self.start_again(setup, Some(ended))
+                self.restart(setup, Some(ended))
             }
             State::Running(session) => {
                 let gone = Failure::Gone { exit: session.exit(), restarts: self.restarts };
@@ -340,29 +354,36 @@ impl Lifecycle {
                 return Step::Failed(Failure::Disabled { because: Arc::clone(because) });
             }
             State::ShutDown => return Step::Failed(Failure::ShutDown),
-            State::Idle => Start::new(setup, None, Duration::ZERO),
+            State::Idle => StartupTask::new(setup, None, Duration::ZERO),
         };
         self.state = State::Starting(start.clone());
         Step::Wait(start)
     }
 
     /// Records the startup result. Only the first caller receives a permanent failure.
-    fn settle(&mut self, setup: &Arc<Setup>, start: &Start, outcome: Result<Started, Failure>) -> Option<Failure> {
+    fn record_startup(
+        &mut self,
+        setup: &Arc<LaunchSettings>,
+        start: &StartupTask,
+        outcome: Result<ReadyProcess, Failure>,
+    ) -> Option<Failure> {
         match &self.state {
             State::Starting(current) if current.outcome.ptr_eq(&start.outcome) => {}
             _ => return None,
         }
         match outcome {
             Ok(started) => {
-                agreement::remark_on(&started.agreement.unknown).into_iter().for_each(|remark| self.remark(remark));
+                subscription::unknown_hooks_warning(&started.agreement.unknown)
+                    .into_iter()
+                    .for_each(|remark| self.add_warning(remark));
                 self.agreement = Some(started.agreement);
                 self.state = State::Running(started.session);
                 None
             }
             Err(failure) => {
-                setup.log.note(LogLevel::Warn, &failure.to_string());
+                setup.log.log_lifecycle(LogLevel::Warn, &failure.to_string());
                 if (1..setup.limits.restarts).contains(&self.restarts) {
-                    self.state = State::Starting(self.start_again(setup, None));
+                    self.state = State::Starting(self.restart(setup, None));
                     return None;
                 }
                 Some(self.disable(failure))
@@ -370,9 +391,9 @@ impl Lifecycle {
         }
     }
 
-    fn start_again(&mut self, setup: &Arc<Setup>, ended: Option<Arc<Session>>) -> Start {
+    fn restart(&mut self, setup: &Arc<LaunchSettings>, ended: Option<Arc<Session>>) -> StartupTask {
         self.restarts += 1;
-        Start::new(setup, ended, setup.limits.pause_before(self.restarts))
+        StartupTask::new(setup, ended, setup.limits.restart_delay(self.restarts))
     }
 
     fn disable(&mut self, failure: Failure) -> Failure {
@@ -381,23 +402,23 @@ impl Lifecycle {
     }
 
     /// Disables the integration but leaves its process running.
-    fn silence(&mut self, failure: Failure) {
+    fn disable_without_stopping(&mut self, failure: Failure) {
         if let State::Running(session) = &self.state {
             let session = Some(Arc::clone(session));
             self.state = State::Disabled { because: Arc::new(failure), session };
         }
     }
 
-    fn remark(&mut self, remark: String) {
+    fn add_warning(&mut self, remark: String) {
         if self.reported.insert(remark.clone()) {
             self.remarks.push(remark);
         }
     }
 }
 
-impl Start {
+impl StartupTask {
     /// Starts a process once the previous one has exited and `pause` has elapsed.
-    fn new(setup: &Arc<Setup>, ended: Option<Arc<Session>>, pause: Duration) -> Self {
+    fn new(setup: &Arc<LaunchSettings>, ended: Option<Arc<Session>>, pause: Duration) -> Self {
         let setup = Arc::clone(setup);
         let task = tokio::spawn(async move {
             if let Some(session) = ended {
@@ -413,28 +434,32 @@ impl Start {
     }
 }
 
-impl Setup {
+impl LaunchSettings {
     /// Starts a process and initializes it.
-    async fn start(&self) -> Result<Started, Failure> {
+    async fn start(&self) -> Result<ReadyProcess, Failure> {
         let failed = |error: std::io::Error| Failure::NotStarted { reason: redact_urls(&error.to_string()).into() };
         let params = serde_json::to_string(&self.hello).map_err(|error| failed(error.into()))?;
-        self.log.begin();
+        self.log.reset();
         let launched = self.launcher.launch(Arc::clone(&self.integration)).await.map_err(failed)?;
         let session = Session::new(launched, Arc::clone(&self.log), &self.limits);
         let limit = self.limits.start_of(&self.integration);
         let answer = session.call("initialize", params.into(), Instant::now() + limit).await;
         let answer = answer.map_err(|lost| match lost {
-            Lost::TimedOut => Failure::SilentStart { limit, last_lines: self.log.last_lines() },
-            Lost::Ended(exit) => Failure::Refused { reason: format!("the process {exit}").into() },
-            Lost::Fault(what) => Failure::Protocol { what },
+            NoResponse::TimedOut => Failure::SilentStart { limit, last_lines: self.log.recent_stderr() },
+            NoResponse::Exited(exit) => Failure::Refused { reason: format!("the process {exit}").into() },
+            NoResponse::ProtocolViolation(what) => Failure::Protocol { what },
         })?;
-        let agreement = Agreement::of(answer, Hooks::possible(&self.integration, &self.hello), self.log.known())?;
-        Ok(Started { session: Arc::new(session), agreement: Arc::new(agreement) })
+        let agreement = Subscription::from_response(
+            answer,
+            HookSet::available(&self.integration, &self.hello),
+            self.log.known_secrets(),
+        )?;
+        Ok(ReadyProcess { session: Arc::new(session), agreement: Arc::new(agreement) })
     }
 }
 
 /// Reads the result of a hook.
-fn read(method: &str, result: Json, known: &Known) -> Result<HookResult, Failure> {
+fn parse_hook_result(method: &str, result: Json, known: &KnownSecrets) -> Result<HookResult, Failure> {
     serde_json::from_value(result).map_err(|error| {
         let what = format!("invalid response to `{method}`: {}", excerpt(error.to_string().as_bytes(), known));
         Failure::Protocol { what: what.into() }

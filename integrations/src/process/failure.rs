@@ -15,7 +15,7 @@ pub enum Failure {
     /// The call timed out.
     #[error(
         "`{method}` timed out after {}\nhint: increase the integration's `timeout`",
-        seconds(*limit)
+        format_seconds(*limit)
     )]
     Timeout {
         /// The method.
@@ -24,7 +24,7 @@ pub enum Failure {
         limit: Duration,
     },
     /// The process exited during the call, and restarting did not help.
-    #[error("the integration {} before responding to `{method}`{}{}", exit.summary(), again(*restarts), exit.tail())]
+    #[error("the integration {} before responding to `{method}`{}{}", exit.summary(), restart_suffix(*restarts), exit.stderr_suffix())]
     Crashed {
         /// The method.
         method: &'static str,
@@ -34,7 +34,7 @@ pub enum Failure {
         restarts: u32,
     },
     /// The process exceeded the restart limit.
-    #[error("the integration {}{}{}", exit.summary(), again(*restarts), exit.tail())]
+    #[error("the integration {}{}{}", exit.summary(), restart_suffix(*restarts), exit.stderr_suffix())]
     Gone {
         /// The exit status.
         exit: Arc<Exit>,
@@ -77,8 +77,8 @@ pub enum Failure {
     /// `initialize` timed out.
     #[error(
         "`initialize` timed out after {}{}\nhint: increase the integration's `timeout`, which also applies to startup",
-        seconds(*limit),
-        tail(last_lines)
+        format_seconds(*limit),
+        format_stderr(last_lines)
     )]
     SilentStart {
         /// The timeout.
@@ -105,7 +105,7 @@ pub enum Failure {
     #[error(
         "{calls} consecutive calls timed out after {} each\nhint: increase the integration's `timeout` or \
          `give_up_after`",
-        seconds(*limit)
+        format_seconds(*limit)
     )]
     Slow {
         /// The number of consecutive timeouts.
@@ -161,22 +161,22 @@ impl Exit {
         }
     }
 
-    fn tail(&self) -> String {
-        tail(&self.last_lines)
+    fn stderr_suffix(&self) -> String {
+        format_stderr(&self.last_lines)
     }
 }
 
 impl fmt::Display for Exit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.summary(), self.tail())
+        write!(f, "{}{}", self.summary(), self.stderr_suffix())
     }
 }
 
-fn tail(lines: &[String]) -> String {
+fn format_stderr(lines: &[String]) -> String {
     if lines.is_empty() { String::new() } else { format!(". Recent stderr output:\n  {}", lines.join("\n  ")) }
 }
 
-fn again(restarts: u32) -> String {
+fn restart_suffix(restarts: u32) -> String {
     match restarts {
         0 => String::new(),
         1 => " (restarted once)".into(),
@@ -185,6 +185,6 @@ fn again(restarts: u32) -> String {
 }
 
 /// Formats a duration as `2s` or `0.25s`.
-fn seconds(duration: Duration) -> String {
+fn format_seconds(duration: Duration) -> String {
     format!("{}s", duration.as_secs_f64())
 }

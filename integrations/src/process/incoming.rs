@@ -5,13 +5,13 @@ use serde_json::Value as Json;
 
 use super::text::redacted_line;
 use crate::protocol::LogMessage;
-use crate::redaction::Known;
+use crate::redaction::KnownSecrets;
 
 /// JSON-RPC's code for an unknown method.
 pub(super) const METHOD_NOT_FOUND: i64 = -32601;
 
 /// How much of a line is shown in an error, in characters.
-const SHOWN: usize = 200;
+const MAX_EXCERPT_CHARS: usize = 200;
 
 /// A line of an integration's stdout.
 #[derive(Debug, PartialEq)]
@@ -25,7 +25,7 @@ pub(super) enum Incoming {
     /// A blank line.
     Blank,
     /// A description of the invalid output.
-    Fault(String),
+    Invalid(String),
 }
 
 /// The error object of a JSON-RPC response.
@@ -40,8 +40,8 @@ pub(super) struct RpcError {
 
 impl RpcError {
     /// Formats the code and the redacted message.
-    pub(super) fn text(&self, known: &Known) -> String {
-        format!("error {}: {}", self.code, redacted_line(&self.message, 10 * SHOWN, known))
+    pub(super) fn describe(&self, known: &KnownSecrets) -> String {
+        format!("error {}: {}", self.code, redacted_line(&self.message, 10 * MAX_EXCERPT_CHARS, known))
     }
 }
 
@@ -55,73 +55,73 @@ struct Message {
     #[serde(default)]
     params: Json,
     /// Null differs from absent, because `shutdown` returns null.
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "deserialize_present")]
     result: Option<Json>,
     #[serde(default)]
     error: Option<RpcError>,
 }
 
-fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Json>, D::Error> {
+fn deserialize_present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Json>, D::Error> {
     Json::deserialize(deserializer).map(Some)
 }
 
 /// Reads a line.
-pub(super) fn parse(line: &[u8], known: &Known) -> Incoming {
+pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> Incoming {
     let line = line.trim_ascii();
     match line.first() {
         None => return Incoming::Blank,
         Some(b'[') => {
-            return Incoming::Fault(format!("JSON-RPC batches are not supported: {}", excerpt(line, known)));
+            return Incoming::Invalid(format!("JSON-RPC batches are not supported: {}", excerpt(line, known)));
         }
         Some(b'{') => {}
-        Some(_) => return stray(line, known),
+        Some(_) => return unexpected_output(line, known),
     }
     let message: Message = match serde_json::from_slice(line) {
         Ok(message) => message,
         Err(error) => {
             let error = excerpt(error.to_string().as_bytes(), known);
-            return Incoming::Fault(format!("invalid JSON-RPC message ({error}): {}", excerpt(line, known)));
+            return Incoming::Invalid(format!("invalid JSON-RPC message ({error}): {}", excerpt(line, known)));
         }
     };
     if let Some(method) = message.method {
-        return call(method, message.params, known);
+        return parse_call(method, message.params, known);
     }
     let answer = match (message.result, message.error) {
         (None, Some(error)) => Err(error),
         (Some(result), None) => Ok(result),
         (Some(_), Some(_)) => {
-            return Incoming::Fault(format!("response contains both `result` and `error`: {}", excerpt(line, known)));
+            return Incoming::Invalid(format!("response contains both `result` and `error`: {}", excerpt(line, known)));
         }
         (None, None) => {
-            return Incoming::Fault(format!("expected a response or notification, found: {}", excerpt(line, known)));
+            return Incoming::Invalid(format!("expected a response or notification, found: {}", excerpt(line, known)));
         }
     };
     match (message.id.as_u64(), answer) {
         (Some(id), answer) => Incoming::Response { id, answer },
         // A null ID means that the integration could not parse the request.
         (None, Err(error)) if message.id.is_null() => {
-            Incoming::Fault(format!("error response has no request ID: {}", error.text(known)))
+            Incoming::Invalid(format!("error response has no request ID: {}", error.describe(known)))
         }
-        (None, _) => Incoming::Fault(format!("response has an invalid request ID: {}", excerpt(line, known))),
+        (None, _) => Incoming::Invalid(format!("response has an invalid request ID: {}", excerpt(line, known))),
     }
 }
 
-fn stray(line: &[u8], known: &Known) -> Incoming {
-    Incoming::Fault(format!("unexpected output on stdout (use stderr for logging): {}", excerpt(line, known)))
+fn unexpected_output(line: &[u8], known: &KnownSecrets) -> Incoming {
+    Incoming::Invalid(format!("unexpected output on stdout (use stderr for logging): {}", excerpt(line, known)))
 }
 
-fn call(method: String, params: Json, known: &Known) -> Incoming {
+fn parse_call(method: String, params: Json, known: &KnownSecrets) -> Incoming {
     if method == "log"
         && let Ok(message) = LogMessage::deserialize(params)
     {
         return Incoming::Log(message);
     }
-    Incoming::Unknown { method: redacted_line(&method, SHOWN, known) }
+    Incoming::Unknown { method: redacted_line(&method, MAX_EXCERPT_CHARS, known) }
 }
 
 /// Redacts and truncates output for use in a message.
-pub(super) fn excerpt(line: &[u8], known: &Known) -> String {
-    redacted_line(&String::from_utf8_lossy(line), SHOWN, known)
+pub(super) fn excerpt(line: &[u8], known: &KnownSecrets) -> String {
+    redacted_line(&String::from_utf8_lossy(line), MAX_EXCERPT_CHARS, known)
 }
 
 #[cfg(test)]
@@ -131,7 +131,7 @@ mod tests {
     use super::*;
 
     fn parse(line: &[u8]) -> Incoming {
-        super::parse(line, &Known::default())
+        super::parse(line, &KnownSecrets::default())
     }
 
     #[test]
@@ -168,7 +168,7 @@ mod tests {
             &format!("{{\"id\":1,\"result\":{deep}"),
         ]
         .map(|line| match parse(line.as_bytes()) {
-            Incoming::Fault(what) => what,
+            Incoming::Invalid(what) => what,
             other => panic!("{line}: {other:?}"),
         })
         .into();

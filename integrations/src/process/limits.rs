@@ -62,7 +62,7 @@ impl Limits {
     }
 
     /// How long to wait before the restart with this number, from 1.
-    pub(super) fn pause_before(&self, restart: u32) -> Duration {
+    pub(super) fn restart_delay(&self, restart: u32) -> Duration {
         self.backoff[usize::from(restart > 1)]
     }
 }

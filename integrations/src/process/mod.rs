@@ -6,7 +6,6 @@
 //! A misbehaving integration cannot block a call beyond its timeout or use more of denobridge's memory than [`Limits`]
 //! allows.
 
-mod agreement;
 mod child_log;
 mod client;
 mod failure;
@@ -14,6 +13,7 @@ mod incoming;
 mod launcher;
 mod limits;
 mod session;
+mod subscription;
 mod text;
 
 pub use client::Client;

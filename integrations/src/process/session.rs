@@ -10,16 +10,16 @@ use parking_lot::Mutex;
 use serde_json::{Value as Json, json};
 use tokio::time::{Instant, timeout_at};
 
-use super::child_log::{ChildLog, LONGEST_STDERR_LINE};
+use super::child_log::{ChildLog, MAX_STDERR_LINE_BYTES};
 use super::failure::Exit;
 use super::incoming::{Incoming, RpcError, excerpt, parse};
 use super::limits::Limits;
 use crate::protocol::{Shutdown, ShutdownReason};
 
 /// One process of an integration. Dropping it kills the process.
-pub(super) struct Session(Arc<Strict>);
+pub(super) struct Session(Arc<SessionInner>);
 
-struct Strict {
+struct SessionInner {
     session: rpc::Session<Self>,
     log: Arc<ChildLog>,
     limits: Limits,
@@ -34,29 +34,29 @@ struct Violations {
     early: Option<Arc<str>>,
 }
 
-type Reply = Result<Result<Json, RpcError>, Lost>;
+type Reply = Result<Result<Json, RpcError>, NoResponse>;
 
 /// The reason that a call received no response.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Lost {
+pub(super) enum NoResponse {
     TimedOut,
-    Ended(Arc<Exit>),
+    Exited(Arc<Exit>),
     /// The process violated the protocol.
-    Fault(Arc<str>),
+    ProtocolViolation(Arc<str>),
 }
 
 impl Session {
     pub(super) fn new(launched: Launched, log: Arc<ChildLog>, limits: &Limits) -> Self {
         let (session, violations, kill_reason) = Default::default();
-        let strict = Arc::new(Strict { session, log, limits: limits.clone(), violations, kill_reason });
-        let (mut stdout, mut stderr) = (Framing::new(limits.line), Framing::new(LONGEST_STDERR_LINE));
-        let messages = move |strict: &Strict, bytes: &[u8]| stdout.feed(bytes, |piece| strict.receive(&piece));
+        let strict = Arc::new(SessionInner { session, log, limits: limits.clone(), violations, kill_reason });
+        let (mut stdout, mut stderr) = (Framing::new(limits.line), Framing::new(MAX_STDERR_LINE_BYTES));
+        let messages = move |strict: &SessionInner, bytes: &[u8]| stdout.feed(bytes, |piece| strict.receive(&piece));
         // The remainder of an overlong line could begin in the middle of a secret.
         let mut is_remainder = false;
-        let log_lines = move |strict: &Strict, bytes: &[u8]| {
+        let log_lines = move |strict: &SessionInner, bytes: &[u8]| {
             stderr.feed(bytes, |piece| {
                 if !std::mem::replace(&mut is_remainder, matches!(piece, Piece::Cut(_))) {
-                    strict.log.standard_error(piece.bytes());
+                    strict.log.log_stderr(piece.bytes());
                 }
             });
         };
@@ -70,22 +70,22 @@ impl Session {
             // Holding the lock while sending also keeps IDs in order on the wire.
             let mut violations = self.0.violations.lock();
             if let Some(violation) = violations.early.take() {
-                return Err(Lost::Fault(violation));
+                return Err(NoResponse::ProtocolViolation(violation));
             }
             Call::send(&*self.0, (), |id| Line::request(id, method, params))?
         };
-        timeout_at(deadline, call.response()).await.unwrap_or(Err(Lost::TimedOut))
+        timeout_at(deadline, call.response()).await.unwrap_or(Err(NoResponse::TimedOut))
     }
 
     /// Whether the process has exited or is being killed.
-    pub(super) fn has_ended(&self) -> bool {
+    pub(super) fn has_exited(&self) -> bool {
         self.0.session.calls().closed().is_some() || self.0.session.kill.is_cancelled()
     }
 
     /// The exit details that are known so far.
     pub(super) fn exit(&self) -> Arc<Exit> {
         match self.0.session.calls().closed() {
-            Some(Lost::Ended(exit)) => Arc::clone(exit),
+            Some(NoResponse::Exited(exit)) => Arc::clone(exit),
             _ => Arc::new(Exit { reason: self.0.kill_reason.get().cloned(), ..Exit::default() }),
         }
     }
@@ -96,8 +96,8 @@ impl Session {
     }
 
     /// Sends `shutdown`, then SIGTERM and SIGKILL if necessary.
-    pub(super) async fn shut_down(&self, reason: ShutdownReason) {
-        let Strict { session, log, limits, .. } = &*self.0;
+    pub(super) async fn shutdown(&self, reason: ShutdownReason) {
+        let SessionInner { session, log, limits, .. } = &*self.0;
         let deadline = Instant::now() + limits.grace;
         if let Ok(params) = serde_json::to_string(&Shutdown { reason }) {
             // The process may exit without responding.
@@ -106,10 +106,13 @@ impl Session {
         let warn = |signal| match signal {
             Signal::Terminate => {
                 let seconds = limits.grace.as_secs_f64();
-                log.note(LogLevel::Warn, &format!("did not exit within {seconds}s of `shutdown`; sending SIGTERM"));
+                log.log_lifecycle(
+                    LogLevel::Warn,
+                    &format!("did not exit within {seconds}s of `shutdown`; sending SIGTERM"),
+                );
             }
             Signal::Kill => {
-                log.note(LogLevel::Warn, "did not exit after SIGTERM; sending SIGKILL");
+                log.log_lifecycle(LogLevel::Warn, "did not exit after SIGTERM; sending SIGKILL");
                 self.0.kill("ignored SIGTERM");
             }
         };
@@ -123,9 +126,9 @@ impl Drop for Session {
     }
 }
 
-impl Protocol for Strict {
+impl Protocol for SessionInner {
     type Response = Result<Json, RpcError>;
-    type Error = Lost;
+    type Error = NoResponse;
     type Context = ();
 
     const FIRST_ID: u64 = 1;
@@ -149,13 +152,13 @@ impl Protocol for Strict {
     }
 
     fn exited(&self, status: Option<ExitStatus>) {
-        let exit = Exit { status, reason: self.kill_reason.get().cloned(), last_lines: self.log.last_lines() };
-        self.log.note(LogLevel::Debug, &exit.to_string());
-        self.session.calls().close(Lost::Ended(Arc::new(exit)));
+        let exit = Exit { status, reason: self.kill_reason.get().cloned(), last_lines: self.log.recent_stderr() };
+        self.log.log_lifecycle(LogLevel::Debug, &exit.to_string());
+        self.session.calls().close(NoResponse::Exited(Arc::new(exit)));
     }
 }
 
-impl Strict {
+impl SessionInner {
     fn kill(&self, reason: &str) {
         let _ = self.kill_reason.set(reason.into());
         self.session.kill.cancel();
@@ -167,18 +170,18 @@ impl Strict {
             return;
         }
         if let Piece::Cut(line) = piece {
-            let (limit, start) = (self.limits.line, excerpt(line, self.log.known()));
+            let (limit, start) = (self.limits.line, excerpt(line, self.log.known_secrets()));
             self.kill("exceeded the line length limit");
-            return self.violation(&format!("line exceeds the limit of {limit} bytes: {start}"));
+            return self.record_violation(&format!("line exceeds the limit of {limit} bytes: {start}"));
         }
-        match parse(piece.bytes(), self.log.known()) {
+        match parse(piece.bytes(), self.log.known_secrets()) {
             Incoming::Response { id, answer } => self.respond(id, answer),
-            Incoming::Log(message) => self.log.message(&message),
+            Incoming::Log(message) => self.log.log_notification(&message),
             Incoming::Unknown { method } => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
             }
             Incoming::Blank => {}
-            Incoming::Fault(violation) => self.violation(&violation),
+            Incoming::Invalid(violation) => self.record_violation(&violation),
         }
     }
 
@@ -189,12 +192,12 @@ impl Strict {
         if self.session.calls().issued().contains(&id) {
             self.log.write(LogLevel::Warn, &format!("ignoring late response to request {id}"));
         } else {
-            self.violation(&format!("response has unknown request ID {id}"));
+            self.record_violation(&format!("response has unknown request ID {id}"));
         }
     }
 
     /// Fails all pending calls, because the invalid line could have been the response to any of them.
-    fn violation(&self, message: &str) {
+    fn record_violation(&self, message: &str) {
         self.log.write(LogLevel::Warn, &format!("protocol violation: {message}"));
         let (mut violations, mut calls) = (self.violations.lock(), self.session.calls());
         if calls.issued().is_empty() {
@@ -204,6 +207,6 @@ impl Strict {
         if violations.count > self.limits.faults {
             self.kill("sent too many invalid messages");
         }
-        calls.fail_all(&Lost::Fault(message.into()));
+        calls.fail_all(&NoResponse::ProtocolViolation(message.into()));
     }
 }

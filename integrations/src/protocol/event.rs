@@ -281,7 +281,7 @@ pub struct StageEvent {
 
 impl StageEvent {
     /// Creates an event without totals.
-    pub(crate) fn of(run: Run) -> Self {
+    pub(crate) fn new(run: Run) -> Self {
         Self {
             operation: run.operation,
             workspace: run.workspace.clone(),
@@ -358,30 +358,30 @@ impl Serialize for Event {
         let mut params = serializer.serialize_map(None)?;
         params.serialize_entry("run", run)?;
         params.serialize_entry("resource", resource)?;
-        add(&mut params, "action", event.action.as_ref())?;
+        serialize_optional(&mut params, "action", event.action.as_ref())?;
         for (name, state) in states {
-            add(&mut params, name, state.map(|state| &state.value))?;
+            serialize_optional(&mut params, name, state.map(|state| &state.value))?;
         }
         params.serialize_entry(
             "redacted",
-            &Paths(states.map(|(name, state)| (name, state.map(|state| &*state.redacted)))),
+            &PathsByState(states.map(|(name, state)| (name, state.map(|state| &*state.redacted)))),
         )?;
         params.serialize_entry(
             "unknown",
-            &Paths(states.map(|(name, state)| (name, state.map(|state| &*state.unknown)))),
+            &PathsByState(states.map(|(name, state)| (name, state.map(|state| &*state.unknown)))),
         )?;
-        add(&mut params, "requires_replace", event.requires_replace.as_ref())?;
-        add(&mut params, "drift", event.drift.as_ref())?;
-        add(&mut params, "import", event.import.as_ref())?;
-        add(&mut params, "diagnostics", event.diagnostics.as_ref())?;
-        add(&mut params, "duration_ms", event.duration_ms.as_ref())?;
+        serialize_optional(&mut params, "requires_replace", event.requires_replace.as_ref())?;
+        serialize_optional(&mut params, "drift", event.drift.as_ref())?;
+        serialize_optional(&mut params, "import", event.import.as_ref())?;
+        serialize_optional(&mut params, "diagnostics", event.diagnostics.as_ref())?;
+        serialize_optional(&mut params, "duration_ms", event.duration_ms.as_ref())?;
         params.end()
     }
 }
 
 impl InstanceEvent {
     /// The event's states, by field name.
-    fn states(&self) -> [(&'static str, Option<&State>); STATES] {
+    fn states(&self) -> [(&'static str, Option<&State>); STATE_COUNT] {
         [
             ("prior_state", self.prior_state.as_ref()),
             ("proposed_state", self.proposed_state.as_ref()),
@@ -392,22 +392,26 @@ impl InstanceEvent {
     }
 }
 
-const STATES: usize = 5;
+const STATE_COUNT: usize = 5;
 
 /// A list of paths for each state that is present.
-struct Paths<'p>([(&'static str, Option<&'p [String]>); STATES]);
+struct PathsByState<'p>([(&'static str, Option<&'p [String]>); STATE_COUNT]);
 
-impl Serialize for Paths<'_> {
+impl Serialize for PathsByState<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut members = serializer.serialize_map(None)?;
         for (name, paths) in self.0 {
-            add(&mut members, name, paths)?;
+            serialize_optional(&mut members, name, paths)?;
         }
         members.end()
     }
 }
 
 /// Serializes a field if it is present.
-fn add<M: SerializeMap, T: Serialize>(members: &mut M, name: &str, value: Option<T>) -> Result<(), M::Error> {
+fn serialize_optional<M: SerializeMap, T: Serialize>(
+    members: &mut M,
+    name: &str,
+    value: Option<T>,
+) -> Result<(), M::Error> {
     value.map_or(Ok(()), |value| members.serialize_entry(name, &value))
 }

@@ -3,19 +3,19 @@
 //! An integration may respond to requests in any order. Both sides ignore unknown fields. The child's stderr is free-form
 //! log output.
 
-mod answer;
 mod event;
+mod response;
 mod samples;
 mod schema;
 #[cfg(test)]
 mod tests;
 
-pub use answer::{Filter, HookResult, Initialized, LogMessage, RequestedAction, Status};
 pub use event::{
     Action, AddressSource, Counts, DiagnosticMessage, DiagnosticSeverity, Event, Host, HostKind, Initialize,
     InstanceEvent, Operation, Phase, PlannedChange, Provider, Resource, Run, Shutdown, ShutdownReason, Stage,
     StageEvent, State,
 };
+pub use response::{Filter, HookResult, Initialized, LogMessage, RequestedAction, Status};
 pub use samples::samples;
 pub use schema::schema;
 

@@ -19,9 +19,11 @@ pub fn samples() -> Vec<(Hook, Event)> {
 }
 
 fn sample(hook: Hook, seq: u64) -> Event {
-    let run = run(hook, seq);
+    let run = sample_run(hook, seq);
     match hook.subject() {
-        Subject::Instance => Event::Instance { resource: resource(hook), event: Box::new(instance(hook)), run },
+        Subject::Instance => {
+            Event::Instance { resource: sample_resource(hook), event: Box::new(sample_instance_event(hook)), run }
+        }
         Subject::Stage => {
             let (operation, workspace) = (run.operation, run.workspace.clone());
             let is_over = hook.moment() == Moment::After;
@@ -38,7 +40,7 @@ fn sample(hook: Hook, seq: u64) -> Event {
     }
 }
 
-fn run(hook: Hook, seq: u64) -> Run {
+fn sample_run(hook: Hook, seq: u64) -> Run {
     let stage = match hook {
         Hook::InitStageStart | Hook::InitStageComplete => Stage::Init,
         Hook::ApplyStageStart
@@ -63,7 +65,7 @@ fn run(hook: Hook, seq: u64) -> Run {
     }
 }
 
-fn resource(hook: Hook) -> Resource {
+fn sample_resource(hook: Hook) -> Resource {
     let (type_name, id) = match hook {
         Hook::PreReadDataSource | Hook::PostReadDataSource => ("example_zone", None),
         Hook::PreOpenEphemeral | Hook::PostOpenEphemeral => ("example_session", None),
@@ -86,7 +88,7 @@ fn resource(hook: Hook) -> Resource {
     }
 }
 
-fn instance(hook: Hook) -> InstanceEvent {
+fn sample_instance_event(hook: Hook) -> InstanceEvent {
     let mut event = InstanceEvent::default();
     let server = json!({ "name": "web", "size": "small", "tags": { "team": "a" } });
     let created = json!({ "id": "server-1", "name": "web", "size": "small", "tags": { "team": "a" } });

@@ -14,12 +14,12 @@ use crate::{Hook, Moment, Subject};
 /// Whether a field is required.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Presence {
-    Always,
+    Required,
     /// Omitted if the provider failed or the value is unknown.
-    Sometimes,
+    Optional,
 }
 
-use Presence::{Always, Sometimes};
+use Presence::{Optional, Required};
 
 /// The schema of every message in both directions. `$defs` has the params of each method as `METHOD.params`, results as
 /// `METHOD.result` (`hook.result` for all hooks), and the messages around them as `to_integration` and `to_host`.
@@ -37,12 +37,12 @@ pub fn schema() -> Json {
     define("shutdown.result", json!({ "description": "Any value, typically null." }));
     define("hook.result", read.subschema_for::<HookResult>().to_value());
     define("log.params", read.subschema_for::<LogMessage>().to_value());
-    define("cancel.params", object(&[("id", json!({ "type": "integer" }), Always)]));
+    define("cancel.params", object_schema(&[("id", json!({ "type": "integer" }), Required)]));
     for hook in Hook::ALL {
-        define(&format!("{}.params", hook.method()), params(*hook, &mut sent));
+        define(&format!("{}.params", hook.method()), params_schema(*hook, &mut sent));
     }
-    define("to_integration", to_integration());
-    define("to_host", to_host());
+    define("to_integration", outgoing_schema());
+    define("to_host", incoming_schema());
     for mut generator in [read, sent] {
         definitions.extend(generator.take_definitions(true));
     }
@@ -63,51 +63,51 @@ fn reference(name: &str) -> Json {
     json!({ "$ref": format!("#/$defs/{name}") })
 }
 
-/// The schema of a hook's [`Event::params`](super::Event::params).
-fn params(hook: Hook, generator: &mut SchemaGenerator) -> Json {
-    let mut members = vec![("run", generator.subschema_for::<Run>().to_value(), Always)];
+/// The schema of a hook's [`Event::params_schema`](super::Event::params_schema).
+fn params_schema(hook: Hook, generator: &mut SchemaGenerator) -> Json {
+    let mut members = vec![("run", generator.subschema_for::<Run>().to_value(), Required)];
     match hook.subject() {
         Subject::Stage => {
-            members.push(("operation", generator.subschema_for::<Operation>().to_value(), Always));
-            members.push(("workspace", json!({ "type": ["string", "null"] }), Always));
+            members.push(("operation", generator.subschema_for::<Operation>().to_value(), Required));
+            members.push(("workspace", json!({ "type": ["string", "null"] }), Required));
             if hook.moment() == Moment::After {
-                members.push(("counts", generator.subschema_for::<Counts>().to_value(), Sometimes));
-                members.push(("duration_ms", milliseconds(), Sometimes));
-                members.push(("summary", json!({ "type": "string" }), Sometimes));
+                members.push(("counts", generator.subschema_for::<Counts>().to_value(), Optional));
+                members.push(("duration_ms", milliseconds_schema(), Optional));
+                members.push(("summary", json!({ "type": "string" }), Optional));
             }
             if hook == Hook::PlanStageComplete {
-                members.push(("changes", generator.subschema_for::<Vec<PlannedChange>>().to_value(), Sometimes));
+                members.push(("changes", generator.subschema_for::<Vec<PlannedChange>>().to_value(), Optional));
             }
         }
         Subject::Instance => {
-            members.push(("resource", generator.subschema_for::<Resource>().to_value(), Always));
-            for (name, presence) in states(hook) {
+            members.push(("resource", generator.subschema_for::<Resource>().to_value(), Required));
+            for (name, presence) in state_fields(hook) {
                 let described = json!({ "description": "The attribute values, excluding the paths listed in `redacted` and `unknown`.", "type": ["object", "null"] });
                 members.push((name, described, *presence));
             }
             for name in ["redacted", "unknown"] {
-                members.push((name, paths_by_state(), Always));
+                members.push((name, paths_by_state(), Required));
             }
-            further(hook, generator, &mut members);
+            add_hook_fields(hook, generator, &mut members);
         }
     }
-    object(&members)
+    object_schema(&members)
 }
 
 /// The states of a hook, by their names.
-fn states(hook: Hook) -> &'static [(&'static str, Presence)] {
+fn state_fields(hook: Hook) -> &'static [(&'static str, Presence)] {
     match hook {
-        Hook::PrePlan => &[("prior_state", Always), ("proposed_state", Always)],
-        Hook::PostPlan => &[("prior_state", Always), ("planned_state", Sometimes)],
-        Hook::PreApply => &[("prior_state", Always), ("planned_state", Always)],
-        Hook::PostApply => &[("prior_state", Always), ("planned_state", Sometimes), ("new_state", Sometimes)],
-        Hook::PreRefresh => &[("prior_state", Always)],
-        Hook::PostRefresh => &[("prior_state", Always), ("new_state", Sometimes)],
-        Hook::PreReadDataSource => &[("config", Always)],
-        Hook::PostReadDataSource => &[("config", Always), ("new_state", Sometimes)],
+        Hook::PrePlan => &[("prior_state", Required), ("proposed_state", Required)],
+        Hook::PostPlan => &[("prior_state", Required), ("planned_state", Optional)],
+        Hook::PreApply => &[("prior_state", Required), ("planned_state", Required)],
+        Hook::PostApply => &[("prior_state", Required), ("planned_state", Optional), ("new_state", Optional)],
+        Hook::PreRefresh => &[("prior_state", Required)],
+        Hook::PostRefresh => &[("prior_state", Required), ("new_state", Optional)],
+        Hook::PreReadDataSource => &[("config", Required)],
+        Hook::PostReadDataSource => &[("config", Required), ("new_state", Optional)],
         // Ephemeral results are never sent, and actions have no state.
         Hook::PreOpenEphemeral | Hook::PostOpenEphemeral | Hook::PreInvokeAction | Hook::PostInvokeAction => {
-            &[("config", Always)]
+            &[("config", Required)]
         }
         Hook::InitStageStart
         | Hook::InitStageComplete
@@ -118,34 +118,34 @@ fn states(hook: Hook) -> &'static [(&'static str, Presence)] {
     }
 }
 
-fn further(hook: Hook, generator: &mut SchemaGenerator, members: &mut Vec<(&'static str, Json, Presence)>) {
+fn add_hook_fields(hook: Hook, generator: &mut SchemaGenerator, members: &mut Vec<(&'static str, Json, Presence)>) {
     let paths = || json!({ "type": "array", "items": { "type": "string" } });
     match hook {
-        Hook::PreApply => members.push(("action", generator.subschema_for::<Action>().to_value(), Always)),
+        Hook::PreApply => members.push(("action", generator.subschema_for::<Action>().to_value(), Required)),
         Hook::PostPlan | Hook::PostApply => {
-            members.push(("action", generator.subschema_for::<Action>().to_value(), Sometimes));
+            members.push(("action", generator.subschema_for::<Action>().to_value(), Optional));
         }
         _ => {}
     }
     match hook {
         Hook::PostPlan => {
-            members.push(("requires_replace", paths(), Sometimes));
-            members.push(("action_reason", json!({ "type": "string" }), Sometimes));
+            members.push(("requires_replace", paths(), Optional));
+            members.push(("action_reason", json!({ "type": "string" }), Optional));
         }
-        Hook::PreRefresh | Hook::PostRefresh => members.push(("import", json!({ "type": "boolean" }), Sometimes)),
+        Hook::PreRefresh | Hook::PostRefresh => members.push(("import", json!({ "type": "boolean" }), Optional)),
         _ => {}
     }
     if hook == Hook::PostRefresh {
-        members.push(("drift", paths(), Sometimes));
+        members.push(("drift", paths(), Optional));
     }
     if hook.moment() == Moment::After {
         let diagnostics = generator.subschema_for::<Vec<DiagnosticMessage>>().to_value();
-        members.push(("diagnostics", diagnostics, Always));
-        members.push(("duration_ms", milliseconds(), Always));
+        members.push(("diagnostics", diagnostics, Required));
+        members.push(("duration_ms", milliseconds_schema(), Required));
     }
 }
 
-fn milliseconds() -> Json {
+fn milliseconds_schema() -> Json {
     json!({ "type": "integer", "minimum": 0 })
 }
 
@@ -154,50 +154,50 @@ fn paths_by_state() -> Json {
     json!({ "type": "object", "additionalProperties": { "type": "array", "items": { "type": "string" } } })
 }
 
-fn object(members: &[(&'static str, Json, Presence)]) -> Json {
+fn object_schema(members: &[(&'static str, Json, Presence)]) -> Json {
     let properties: Map<String, Json> =
         members.iter().map(|(name, schema, _)| ((*name).to_owned(), schema.clone())).collect();
     let required: Vec<&str> =
-        members.iter().filter(|(_, _, presence)| *presence == Always).map(|(name, _, _)| *name).collect();
+        members.iter().filter(|(_, _, presence)| *presence == Required).map(|(name, _, _)| *name).collect();
     json!({ "type": "object", "properties": properties, "required": required })
 }
 
 /// Requests and the `cancel` notification.
-fn to_integration() -> Json {
+fn outgoing_schema() -> Json {
     let hooks = Hook::ALL.iter().map(|hook| hook.method());
     let requests = ["initialize"].into_iter().chain(hooks).chain(["shutdown"]);
-    let mut messages: Vec<Json> = requests.map(|method| call(method, true)).collect();
-    messages.push(call("cancel", false));
+    let mut messages: Vec<Json> = requests.map(|method| call_schema(method, true)).collect();
+    messages.push(call_schema("cancel", false));
     json!({ "oneOf": messages })
 }
 
-fn call(method: &str, is_request: bool) -> Json {
+fn call_schema(method: &str, is_request: bool) -> Json {
     let mut members = vec![
-        ("jsonrpc", json!({ "const": "2.0" }), Always),
-        ("method", json!({ "const": method }), Always),
-        ("params", reference(&format!("{method}.params")), Always),
+        ("jsonrpc", json!({ "const": "2.0" }), Required),
+        ("method", json!({ "const": method }), Required),
+        ("params", reference(&format!("{method}.params")), Required),
     ];
     if is_request {
-        members.push(("id", json!({ "type": "integer" }), Always));
+        members.push(("id", json!({ "type": "integer" }), Required));
     }
-    object(&members)
+    object_schema(&members)
 }
 
 /// Responses and the `log` notification.
-fn to_host() -> Json {
-    let version = || ("jsonrpc", json!({ "const": "2.0" }), Always);
-    let id = || ("id", json!({ "type": "integer" }), Always);
+fn incoming_schema() -> Json {
+    let version = || ("jsonrpc", json!({ "const": "2.0" }), Required);
+    let id = || ("id", json!({ "type": "integer" }), Required);
     let results = ["initialize.result", "hook.result", "shutdown.result"].map(reference);
-    let error = object(&[
-        ("code", json!({ "type": "integer" }), Always),
-        ("message", json!({ "type": "string" }), Always),
-        ("data", json!({}), Sometimes),
+    let error = object_schema(&[
+        ("code", json!({ "type": "integer" }), Required),
+        ("message", json!({ "type": "string" }), Required),
+        ("data", json!({}), Optional),
     ]);
     json!({
         "anyOf": [
-            object(&[version(), id(), ("result", json!({ "anyOf": results }), Always)]),
-            object(&[version(), id(), ("error", error, Always)]),
-            call("log", false),
+            object_schema(&[version(), id(), ("result", json!({ "anyOf": results }), Required)]),
+            object_schema(&[version(), id(), ("error", error, Required)]),
+            call_schema("log", false),
         ]
     })
 }

@@ -18,7 +18,7 @@ fn validator(definition: &str) -> Validator {
     jsonschema::validator_for(&schema).unwrap()
 }
 
-fn complaints(definition: &str, message: &Json) -> Vec<String> {
+fn validation_errors(definition: &str, message: &Json) -> Vec<String> {
     validator(definition).iter_errors(message).map(|error| error.to_string()).collect()
 }
 
@@ -44,8 +44,8 @@ fn sample_events_match_schema() {
     assert_eq!(samples.iter().map(|(hook, _)| *hook).collect::<Vec<_>>(), Hook::ALL);
     for (hook, event) in samples {
         let method = hook.method();
-        assert_eq!(complaints(&format!("{method}.params"), &event.params()), [""; 0], "{method}");
-        assert_eq!(complaints("to_integration", &request(method, event.params())), [""; 0], "{method}");
+        assert_eq!(validation_errors(&format!("{method}.params"), &event.params()), [""; 0], "{method}");
+        assert_eq!(validation_errors("to_integration", &request(method, event.params())), [""; 0], "{method}");
     }
 }
 
@@ -58,11 +58,11 @@ fn schema_rejects_missing_required_fields() {
         for member in required {
             let mut params = event.params();
             params.as_object_mut().unwrap().remove(member.as_str().unwrap()).unwrap();
-            assert_ne!(complaints(&format!("{method}.params"), &params), [""; 0], "{method} without {member}");
+            assert_ne!(validation_errors(&format!("{method}.params"), &params), [""; 0], "{method} without {member}");
         }
     }
     let other = samples().remove(0).1.params();
-    assert_ne!(complaints("to_integration", &request("pre_plan_resource", other)), [""; 0], "of another hook");
+    assert_ne!(validation_errors("to_integration", &request("pre_plan_resource", other)), [""; 0], "of another hook");
 }
 
 #[test]
@@ -72,14 +72,14 @@ fn plan_event_matches_documentation() {
 }
 
 /// Read again, a message is what it was.
-fn comes_back<T: Serialize + DeserializeOwned + PartialEq + Debug>(message: &T, definition: &str) {
+fn assert_round_trip<T: Serialize + DeserializeOwned + PartialEq + Debug>(message: &T, definition: &str) {
     let sent = serde_json::to_value(message).unwrap();
     assert_eq!(serde_json::from_value::<T>(sent.clone()).unwrap(), *message);
-    assert_eq!(complaints(definition, &sent), [""; 0], "{definition}");
+    assert_eq!(validation_errors(definition, &sent), [""; 0], "{definition}");
     let mut grown = sent;
     grown.as_object_mut().unwrap().insert("of_a_later_version".to_owned(), json!([1]));
     assert_eq!(serde_json::from_value::<T>(grown.clone()).unwrap(), *message, "a member that is not known");
-    assert_eq!(complaints(definition, &grown), [""; 0], "{definition}");
+    assert_eq!(validation_errors(definition, &grown), [""; 0], "{definition}");
 }
 
 #[test]
@@ -89,15 +89,18 @@ fn initialize_and_shutdown_round_trip() {
     let settings = json!({ "most": 3 }).as_object().unwrap().clone();
     let (core_version, protocol_version) = ("0.1.0".into(), PROTOCOL_VERSION);
     let available_hooks = Hook::ALL.to_vec();
-    comes_back(
+    assert_round_trip(
         &Initialize { core_version, protocol_version, available_hooks, host, run, settings },
         "initialize.params",
     );
     let filter = Some(Filter { types: Some(vec!["a".into()]), actions: Some(vec![Action::Create, Action::NoOp]) });
     let subscribed_hooks = vec!["post-plan".into(), "post_apply_resource".into()];
-    comes_back(&Initialized { name: "a".into(), version: "1".into(), subscribed_hooks, filter }, "initialize.result");
-    comes_back(&Shutdown { reason: ShutdownReason::Interrupted }, "shutdown.params");
-    comes_back(&LogMessage { level: "info".into(), message: "m".into() }, "log.params");
+    assert_round_trip(
+        &Initialized { name: "a".into(), version: "1".into(), subscribed_hooks, filter },
+        "initialize.result",
+    );
+    assert_round_trip(&Shutdown { reason: ShutdownReason::Interrupted }, "shutdown.params");
+    assert_round_trip(&LogMessage { level: "info".into(), message: "m".into() }, "log.params");
 }
 
 #[test]
@@ -109,7 +112,7 @@ fn hook_results_round_trip() {
                 for action in [None, Some(RequestedAction::Halt)] {
                     let (message, messages) = (message.clone(), messages.clone());
                     let result = HookResult { status, message, messages, metadata: metadata.clone(), action };
-                    comes_back(&result, "hook.result");
+                    assert_round_trip(&result, "hook.result");
                 }
             }
         }
@@ -118,7 +121,7 @@ fn hook_results_round_trip() {
     assert_eq!((least.message, least.messages, least.metadata, least.action), (None, None, None, None));
     for wrong in [json!({}), json!({ "status": "ok" }), json!({ "status": "fail", "action": "stop" })] {
         assert!(serde_json::from_value::<HookResult>(wrong.clone()).is_err(), "{wrong}");
-        assert_ne!(complaints("hook.result", &wrong), [""; 0], "{wrong}");
+        assert_ne!(validation_errors("hook.result", &wrong), [""; 0], "{wrong}");
     }
 }
 
@@ -129,10 +132,10 @@ fn responses_and_notifications_match_schema() {
         json!({ "jsonrpc": "2.0", "id": 1, "error": { "code": -32601, "message": "Method not found" } }),
         json!({ "jsonrpc": "2.0", "method": "log", "params": { "level": "info", "message": "m" } }),
     ] {
-        assert_eq!(complaints("to_host", &message), [""; 0], "{message}");
+        assert_eq!(validation_errors("to_host", &message), [""; 0], "{message}");
     }
     let cancel = json!({ "jsonrpc": "2.0", "method": "cancel", "params": { "id": 4 } });
-    assert_eq!(complaints("to_integration", &cancel), [""; 0]);
+    assert_eq!(validation_errors("to_integration", &cancel), [""; 0]);
     let unknown = json!({ "jsonrpc": "2.0", "method": "destroy", "params": {}, "id": 1 });
-    assert_ne!(complaints("to_integration", &unknown), [""; 0]);
+    assert_ne!(validation_errors("to_integration", &unknown), [""; 0]);
 }

@@ -7,99 +7,99 @@ use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::planning::same_value;
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
-use super::known::Known;
+use super::known_secrets::KnownSecrets;
 use super::lookup::Lookup;
-use super::paths::{Step, Trail};
-use super::secrets::reach_of_attribute;
+use super::paths::{PathBuilder, Step};
+use super::secrets::attribute_reach;
 
 /// Returns the most specific paths that changed, without revealing secrets. Sensitive attributes and sets are reported as a
 /// whole. An object that was created or deleted is reported as the empty path.
 #[must_use]
-pub fn drift(block: &Block, prior: &Value, new: &Value, known: &Known) -> Vec<String> {
+pub fn drift(block: &Block, prior: &Value, new: &Value, known: &KnownSecrets) -> Vec<String> {
     let known = known.lookup();
-    let mut comparison = Comparison { known: &known, trail: Trail::default(), found: Vec::new() };
-    comparison.block(block, prior, new);
+    let mut comparison = Comparison { known: &known, trail: PathBuilder::default(), found: Vec::new() };
+    comparison.compare_block(block, prior, new);
     comparison.found
 }
 
 struct Comparison<'k> {
     known: &'k Lookup<'k>,
-    trail: Trail,
+    trail: PathBuilder,
     found: Vec<String>,
 }
 
-type Each<'e> = dyn FnMut(&mut Comparison<'_>, &Value, &Value) + 'e;
+type Visitor<'e> = dyn FnMut(&mut Comparison<'_>, &Value, &Value) + 'e;
 
 impl Comparison<'_> {
-    fn block(&mut self, block: &Block, prior: &Value, new: &Value) {
-        if !self.goes_inside(prior, new) {
+    fn compare_block(&mut self, block: &Block, prior: &Value, new: &Value) {
+        if !self.should_descend(prior, new) {
             return;
         }
-        self.attributes(&block.attributes, prior, new);
+        self.compare_attributes(&block.attributes, prior, new);
         for nested in &block.blocks {
-            self.member(&nested.name, prior, new, |comparison, prior, new| {
-                comparison.nested(nested.nesting, prior, new, &mut |comparison, prior, new| {
-                    comparison.block(&nested.block, prior, new);
+            self.compare_field(&nested.name, prior, new, |comparison, prior, new| {
+                comparison.compare_nested(nested.nesting, prior, new, &mut |comparison, prior, new| {
+                    comparison.compare_block(&nested.block, prior, new);
                 });
             });
         }
     }
 
-    fn attributes(&mut self, attributes: &[Attribute], prior: &Value, new: &Value) {
-        if !self.goes_inside(prior, new) {
+    fn compare_attributes(&mut self, attributes: &[Attribute], prior: &Value, new: &Value) {
+        if !self.should_descend(prior, new) {
             return;
         }
         for attribute in attributes {
-            self.member(&attribute.name, prior, new, |comparison, prior, new| match &attribute.ty {
-                _ if reach_of_attribute(attribute).is_some() => comparison.note(),
-                AttributeType::Plain(_) => comparison.plain(prior, new),
+            self.compare_field(&attribute.name, prior, new, |comparison, prior, new| match &attribute.ty {
+                _ if attribute_reach(attribute).is_some() => comparison.record_path(),
+                AttributeType::Plain(_) => comparison.compare_plain(prior, new),
                 AttributeType::Nested(NestedObject { nesting, attributes }) => {
-                    comparison.nested(*nesting, prior, new, &mut |comparison, prior, new| {
-                        comparison.attributes(attributes, prior, new);
+                    comparison.compare_nested(*nesting, prior, new, &mut |comparison, prior, new| {
+                        comparison.compare_attributes(attributes, prior, new);
                     });
                 }
             });
         }
     }
 
-    fn nested(&mut self, nesting: Nesting, prior: &Value, new: &Value, each: &mut Each<'_>) {
+    fn compare_nested(&mut self, nesting: Nesting, prior: &Value, new: &Value, each: &mut Visitor<'_>) {
         match nesting {
             Nesting::Single | Nesting::Group => each(self, prior, new),
-            Nesting::List | Nesting::Set | Nesting::Map => self.parts(prior, new, each),
+            Nesting::List | Nesting::Set | Nesting::Map => self.compare_children(prior, new, each),
         }
     }
 
-    fn plain(&mut self, prior: &Value, new: &Value) {
-        self.parts(prior, new, &mut |comparison, prior, new| comparison.plain(prior, new));
+    fn compare_plain(&mut self, prior: &Value, new: &Value) {
+        self.compare_children(prior, new, &mut |comparison, prior, new| comparison.compare_plain(prior, new));
     }
 
     /// Compares the children of two unequal values. Primitives and sets differ as a whole.
-    fn parts(&mut self, prior: &Value, new: &Value, each: &mut Each<'_>) {
-        if !self.goes_inside(prior, new) {
+    fn compare_children(&mut self, prior: &Value, new: &Value, each: &mut Visitor<'_>) {
+        if !self.should_descend(prior, new) {
             return;
         }
         match (prior.kind(), new.kind()) {
             (ValueKind::List(_, prior) | ValueKind::Tuple(prior), ValueKind::List(_, new) | ValueKind::Tuple(new)) => {
                 for at in 0..prior.len().max(new.len()) {
-                    self.part(Step::position(at), prior.get(at), new.get(at), each);
+                    self.compare_child(Step::from_index(at), prior.get(at), new.get(at), each);
                 }
             }
             (ValueKind::Map(_, prior), ValueKind::Map(_, new)) => {
-                self.entries(prior, new, |name| Step::Key(name), each)
+                self.compare_entries(prior, new, |name| Step::Key(name), each)
             }
             (ValueKind::Object(prior), ValueKind::Object(new)) => {
-                self.entries(prior, new, |name| Step::Attribute(name), each)
+                self.compare_entries(prior, new, |name| Step::Attribute(name), each)
             }
-            _ => self.note(),
+            _ => self.record_path(),
         }
     }
 
-    fn entries(
+    fn compare_entries(
         &mut self,
         prior: &BTreeMap<Arc<str>, Value>,
         new: &BTreeMap<Arc<str>, Value>,
         step: fn(&str) -> Step<'_>,
-        each: &mut Each<'_>,
+        each: &mut Visitor<'_>,
     ) {
         let names: BTreeSet<&Arc<str>> = prior.keys().chain(new.keys()).collect();
         for name in names {
@@ -107,11 +107,11 @@ impl Comparison<'_> {
                 Step::Attribute(_) => self.known.scrub_name(name),
                 _ => self.known.scrub_key(name),
             };
-            self.part(step(&shown), prior.get(name), new.get(name), each);
+            self.compare_child(step(&shown), prior.get(name), new.get(name), each);
         }
     }
 
-    fn member(
+    fn compare_field(
         &mut self,
         name: &str,
         prior: &Value,
@@ -119,31 +119,31 @@ impl Comparison<'_> {
         each: impl FnMut(&mut Comparison<'_>, &Value, &Value),
     ) {
         let mut each = each;
-        self.part(Step::Attribute(name), prior.attribute(name), new.attribute(name), &mut each);
+        self.compare_child(Step::Attribute(name), prior.attribute(name), new.attribute(name), &mut each);
     }
 
-    fn part(&mut self, step: Step<'_>, prior: Option<&Value>, new: Option<&Value>, each: &mut Each<'_>) {
+    fn compare_child(&mut self, step: Step<'_>, prior: Option<&Value>, new: Option<&Value>, each: &mut Visitor<'_>) {
         let length = self.trail.enter(step);
         match (prior, new) {
             (Some(prior), Some(new)) if same_value(prior, new) => {}
             (Some(prior), Some(new)) => each(self, prior, new),
             (None, None) => {}
-            _ => self.note(),
+            _ => self.record_path(),
         }
         self.trail.leave(length);
     }
 
     /// Whether both values can be descended into. Otherwise, records the current path if they differ.
-    fn goes_inside(&mut self, prior: &Value, new: &Value) -> bool {
+    fn should_descend(&mut self, prior: &Value, new: &Value) -> bool {
         let has_parts = |value: &Value| value.is_known() && !value.is_null() && value.marks().is_empty();
         let both = has_parts(prior) && has_parts(new);
         if !both && !same_value(prior, new) {
-            self.note();
+            self.record_path();
         }
         both
     }
 
-    fn note(&mut self) {
+    fn record_path(&mut self) {
         self.found.push(self.trail.text());
     }
 }

@@ -65,7 +65,7 @@ impl Lookup<'_> {
             Json::Object(fields) => {
                 let mut scrubbed = Map::new();
                 for (name, field) in fields {
-                    let name = unused(&scrubbed, self.scrub_name(&name).into_owned());
+                    let name = unique_name(&scrubbed, self.scrub_name(&name).into_owned());
                     scrubbed.insert(name, self.scrub_json(field));
                 }
                 Json::Object(scrubbed)
@@ -76,7 +76,7 @@ impl Lookup<'_> {
 }
 
 /// Numbers `name` if it is taken, so that keys that differ only in a secret stay distinct.
-pub(super) fn unused(fields: &Map<String, Json>, name: String) -> String {
+pub(super) fn unique_name(fields: &Map<String, Json>, name: String) -> String {
     if !fields.contains_key(&name) {
         return name;
     }

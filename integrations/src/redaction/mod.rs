@@ -1,7 +1,7 @@
 //! Decides which parts of a value integrations and reports see.
 //!
 //! [`project()`] removes marked, sensitive, write-only and unknown values, and lists their paths. A provider can repeat a
-//! secret elsewhere, so [`Known`] collects the secrets and redacts their copies with [`denobridge_core::mask`]. Redaction
+//! secret elsewhere, so [`KnownSecrets`] collects the secrets and redacts their copies with [`denobridge_core::mask`]. Redaction
 //! can miss secrets that are not marked sensitive; only [`Values::None`] excludes those from states.
 //!
 //! # Paths
@@ -10,30 +10,34 @@
 //! brackets. List and set elements use their index in the event; an omitted set element is `[]`. The root is the empty
 //! string.
 
-mod allowed;
+mod allowlist;
+mod diagnostics;
 mod drift;
-mod known;
+mod known_secrets;
 mod lookup;
-mod parts;
 mod paths;
 mod project;
+mod projection;
 mod secrets;
+mod state_secrets;
 mod store;
-mod stored;
 #[cfg(test)]
 mod tests;
-mod texts;
 
 use crate::configuration::{Dynamic, Integration, Values};
 
+pub use diagnostics::diagnostics;
 pub use drift::drift;
-pub use known::{Known, SHORTEST};
+pub use known_secrets::{KnownSecrets, SHORTEST};
 pub use paths::{path_text, scrubbed_path};
 pub use project::{id, identity, project};
+pub(crate) use state_secrets::ShortSecrets;
 pub(crate) use store::Secret;
 pub use store::{MAXIMUM_BYTES, MAXIMUM_SECRETS};
-pub(crate) use stored::ShortSecrets;
-pub use texts::diagnostics;
+
+// Released names.
+#[doc(hidden)]
+pub use self::KnownSecrets as Known;
 
 /// An integration's visibility settings. Equal views produce identical events.
 #[derive(Clone, Copy, Debug, PartialEq)]

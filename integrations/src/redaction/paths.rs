@@ -5,17 +5,17 @@ use std::fmt::{Display, Write as _};
 use denobridge_core::cty::{Path, PathStep};
 use serde_json::Value as Json;
 
-use super::Known;
+use super::KnownSecrets;
 
 /// Formats a path without redaction. See [`redaction`](crate::redaction) for the syntax.
 #[must_use]
 pub fn path_text(path: &Path) -> String {
-    scrubbed_path(path, &Known::default())
+    scrubbed_path(path, &KnownSecrets::default())
 }
 
 /// Like [`path_text`], with secrets in map keys redacted.
 #[must_use]
-pub fn scrubbed_path(path: &Path, known: &Known) -> String {
+pub fn scrubbed_path(path: &Path, known: &KnownSecrets) -> String {
     let known = known.lookup();
     let mut text = String::new();
     for step in path.steps() {
@@ -44,7 +44,7 @@ pub(super) enum Step<'s> {
 
 impl Step<'_> {
     /// The step for a slice index.
-    pub(super) fn position(at: usize) -> Self {
+    pub(super) fn from_index(at: usize) -> Self {
         Self::Position(i64::try_from(at).unwrap_or(i64::MAX))
     }
 
@@ -57,27 +57,27 @@ impl Step<'_> {
                 }
                 path.push_str(name);
             }
-            Self::Attribute(name) | Self::Key(name) => append(path, &Json::from(*name)),
-            Self::Position(at) => append(path, at),
+            Self::Attribute(name) | Self::Key(name) => append_bracketed(path, &Json::from(*name)),
+            Self::Position(at) => append_bracketed(path, at),
             Self::Element => path.push_str("[]"),
         }
     }
 }
 
 /// Appends something in brackets.
-fn append(path: &mut String, what: &impl Display) {
+fn append_bracketed(path: &mut String, what: &impl Display) {
     // Writing to a `String` cannot fail.
     let _ = write!(path, "[{what}]");
 }
 
 /// A path under construction.
 #[derive(Default)]
-pub(super) struct Trail {
+pub(super) struct PathBuilder {
     text: String,
     depth: usize,
 }
 
-impl Trail {
+impl PathBuilder {
     pub(super) fn text(&self) -> String {
         self.text.clone()
     }

@@ -5,10 +5,10 @@ use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nes
 use serde_json::{Map, Value as Json};
 
 use super::View;
-use super::allowed::Allowed;
-use super::known::Known;
-use super::parts::{Part, Projection};
-use super::secrets::{Reach, reach_of_attribute};
+use super::allowlist::Allowlist;
+use super::known_secrets::KnownSecrets;
+use super::projection::{Projected, Projection};
+use super::secrets::{Reach, attribute_reach};
 use crate::configuration::{Dynamic, Values};
 use crate::protocol::State;
 
@@ -24,23 +24,23 @@ use crate::protocol::State;
 /// | an omitted list or tuple element | null, to preserve indices |
 /// | an integer beyond 2^53, or a number that a double cannot represent | a decimal string |
 #[must_use]
-pub fn project(block: &Block, value: &Value, view: &View<'_>, known: &Known) -> State {
+pub fn project(block: &Block, value: &Value, view: &View<'_>, known: &KnownSecrets) -> State {
     let known = known.lookup();
     if value.is_null() {
         return State::default();
     }
     if view.values == Values::None || known.is_full() {
-        return nothing(block);
+        return fully_redacted(block);
     }
     let mut projection = Projection::new(*view, &known);
-    let part = projection.block(block, value, &Allowed::of(view.attributes));
+    let part = projection.project_block(block, value, &Allowlist::new(view.attributes));
     State { value: part.or_null(), redacted: projection.redacted, unknown: projection.unknown }
 }
 
 /// Returns a state's ID, unless it is secret.
 #[must_use]
-pub fn id(block: &Block, state: &Value, known: &Known) -> Option<String> {
-    let declared = block.attribute("id").filter(|attribute| reach_of_attribute(attribute).is_none())?;
+pub fn id(block: &Block, state: &Value, known: &KnownSecrets) -> Option<String> {
+    let declared = block.attribute("id").filter(|attribute| attribute_reach(attribute).is_none())?;
     let value = state.attribute(&declared.name).filter(|value| state.marks().union(value.marks()).is_empty())?;
     let text = match value.kind() {
         ValueKind::String(text) => text.to_string(),
@@ -52,62 +52,62 @@ pub fn id(block: &Block, state: &Value, known: &Known) -> Option<String> {
 
 /// Redacts known secrets from an identity. Identity schemas have no sensitive attributes.
 #[must_use]
-pub fn identity(identity: &Value, known: &Known) -> Option<Json> {
+pub fn identity(identity: &Value, known: &KnownSecrets) -> Option<Json> {
     let known = known.lookup();
     let view = View { values: Values::Redacted, attributes: None, dynamic: Dynamic::Walk };
-    match Projection::new(view, &known).plain(&identity.ty(), identity, &Allowed::Whole) {
-        Part::Sent(identity) if !identity.is_null() && !known.is_full() => Some(identity),
+    match Projection::new(view, &known).project_plain(&identity.ty(), identity, &Allowlist::All) {
+        Projected::Visible(identity) if !identity.is_null() && !known.is_full() => Some(identity),
         _ => None,
     }
 }
 
 /// An object with every attribute redacted, including null ones.
-fn nothing(block: &Block) -> State {
+fn fully_redacted(block: &Block) -> State {
     let attributes = block.attributes.iter().map(|attribute| attribute.name.to_string());
     let blocks = block.blocks.iter().map(|nested| nested.name.to_string());
     State { value: Json::Object(Map::new()), redacted: attributes.chain(blocks).collect(), unknown: Vec::new() }
 }
 
 impl<'p> Projection<'p> {
-    fn block(&mut self, block: &Block, value: &Value, allowed: &Allowed<'p>) -> Part {
-        self.object(value, |projection, members| {
-            projection.attributes(&block.attributes, value, allowed, members);
+    fn project_block(&mut self, block: &Block, value: &Value, allowed: &Allowlist<'p>) -> Projected {
+        self.project_object(value, |projection, members| {
+            projection.project_attributes(&block.attributes, value, allowed, members);
             for nested in &block.blocks {
                 let Some(content) = value.attribute(&nested.name) else { continue };
-                projection.attribute_member(members, &nested.name, allowed, |projection, allowed| {
-                    projection.nested(nested.nesting, content, allowed, &mut |projection, object, allowed| {
-                        projection.block(&nested.block, object, allowed)
+                projection.add_declared_field(members, &nested.name, allowed, |projection, allowed| {
+                    projection.project_nested(nested.nesting, content, allowed, &mut |projection, object, allowed| {
+                        projection.project_block(&nested.block, object, allowed)
                     })
                 });
             }
         })
     }
 
-    fn attributes(
+    fn project_attributes(
         &mut self,
         attributes: &[Attribute],
         object: &Value,
-        allowed: &Allowed<'p>,
+        allowed: &Allowlist<'p>,
         members: &mut Map<String, Json>,
     ) {
         for attribute in attributes {
             let Some(value) = object.attribute(&attribute.name) else { continue };
-            self.attribute_member(members, &attribute.name, allowed, |projection, allowed| {
-                projection.attribute(attribute, value, allowed)
+            self.add_declared_field(members, &attribute.name, allowed, |projection, allowed| {
+                projection.project_attribute(attribute, value, allowed)
             });
         }
     }
 
-    fn attribute(&mut self, attribute: &Attribute, value: &Value, allowed: &Allowed<'p>) -> Part {
-        if reach_of_attribute(attribute).is_some_and(|reach| self.hides(reach)) {
+    fn project_attribute(&mut self, attribute: &Attribute, value: &Value, allowed: &Allowlist<'p>) -> Projected {
+        if attribute_reach(attribute).is_some_and(|reach| self.hides(reach)) {
             return self.redact();
         }
         match &attribute.ty {
-            AttributeType::Plain(ty) => self.plain(ty, value, allowed),
+            AttributeType::Plain(ty) => self.project_plain(ty, value, allowed),
             AttributeType::Nested(NestedObject { nesting, attributes }) => {
-                self.nested(*nesting, value, allowed, &mut |projection, object, allowed| {
-                    projection.object(object, |projection, members| {
-                        projection.attributes(attributes, object, allowed, members);
+                self.project_nested(*nesting, value, allowed, &mut |projection, object, allowed| {
+                    projection.project_object(object, |projection, members| {
+                        projection.project_attributes(attributes, object, allowed, members);
                     })
                 })
             }
@@ -115,61 +115,62 @@ impl<'p> Projection<'p> {
     }
 
     /// Redacts nested attributes or blocks. Blocks with dynamic attributes are tuples and objects instead of lists and maps.
-    fn nested(
+    fn project_nested(
         &mut self,
         nesting: Nesting,
         value: &Value,
-        allowed: &Allowed<'p>,
-        each: &mut dyn FnMut(&mut Self, &Value, &Allowed<'p>) -> Part,
-    ) -> Part {
+        allowed: &Allowlist<'p>,
+        each: &mut dyn FnMut(&mut Self, &Value, &Allowlist<'p>) -> Projected,
+    ) -> Projected {
         if matches!(nesting, Nesting::Single | Nesting::Group) {
             return each(self, value, allowed);
         }
-        if let Some(part) = self.whole(value) {
+        if let Some(part) = self.try_shortcut(value) {
             return part;
         }
         match value.kind() {
-            ValueKind::List(_, items) | ValueKind::Tuple(items) => self.items(items, allowed, each),
-            ValueKind::Set(_, items) => self.set(items, allowed, each),
-            ValueKind::Map(_, entries) | ValueKind::Object(entries) => self.entries(entries, allowed, false, each),
+            ValueKind::List(_, items) | ValueKind::Tuple(items) => self.project_list(items, allowed, each),
+            ValueKind::Set(_, items) => self.project_set(items, allowed, each),
+            ValueKind::Map(_, entries) | ValueKind::Object(entries) => self.project_map(entries, allowed, false, each),
             // The value does not match the schema, so its secrets cannot be located.
             _ => self.redact(),
         }
     }
 
     /// Redacts a value of a plain type. In dynamic values, field names determine which parts are secret.
-    fn plain(&mut self, ty: &Type, value: &Value, allowed: &Allowed<'p>) -> Part {
+    fn project_plain(&mut self, ty: &Type, value: &Value, allowed: &Allowlist<'p>) -> Projected {
         if *ty == Type::Dynamic && self.omits_dynamic() {
             return self.redact();
         }
-        if let Some(part) = self.whole(value) {
+        if let Some(part) = self.try_shortcut(value) {
             return part;
         }
         let element = ty.element().unwrap_or(&Type::Dynamic);
-        let mut each =
-            |projection: &mut Self, item: &Value, allowed: &Allowed<'p>| projection.plain(element, item, allowed);
+        let mut each = |projection: &mut Self, item: &Value, allowed: &Allowlist<'p>| {
+            projection.project_plain(element, item, allowed)
+        };
         match value.kind() {
-            ValueKind::List(_, items) => self.items(items, allowed, &mut each),
-            ValueKind::Set(_, items) => self.set(items, allowed, &mut each),
-            ValueKind::Map(_, entries) => self.entries(entries, allowed, ty.element().is_none(), &mut each),
+            ValueKind::List(_, items) => self.project_list(items, allowed, &mut each),
+            ValueKind::Set(_, items) => self.project_set(items, allowed, &mut each),
+            ValueKind::Map(_, entries) => self.project_map(entries, allowed, ty.element().is_none(), &mut each),
             ValueKind::Tuple(items) => {
                 let mut types = if let Type::Tuple(types) = ty { types.iter() } else { [].iter() };
-                self.items(items, allowed, &mut |projection, item, allowed| {
-                    projection.plain(types.next().unwrap_or(&Type::Dynamic), item, allowed)
+                self.project_list(items, allowed, &mut |projection, item, allowed| {
+                    projection.project_plain(types.next().unwrap_or(&Type::Dynamic), item, allowed)
                 })
             }
             ValueKind::Object(attributes) => match ty.as_object() {
-                Some(object) => self.object(value, |projection, members| {
+                Some(object) => self.project_object(value, |projection, members| {
                     for (name, ty) in &object.attributes {
                         let Some(value) = attributes.get(name) else { continue };
-                        projection.attribute_member(members, name, allowed, |projection, allowed| {
-                            projection.plain(ty, value, allowed)
+                        projection.add_declared_field(members, name, allowed, |projection, allowed| {
+                            projection.project_plain(ty, value, allowed)
                         });
                     }
                 }),
-                None => self.open_object(attributes, allowed, &mut each),
+                None => self.project_dynamic_object(attributes, allowed, &mut each),
             },
-            _ => self.leaf(value, allowed),
+            _ => self.project_leaf(value, allowed),
         }
     }
 }

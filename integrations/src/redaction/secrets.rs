@@ -37,7 +37,7 @@ pub(super) fn is_pulumi_secret(value: &Value) -> bool {
 
 /// The reach of a marked value. Explicit Pulumi secrets are never sent. A sensitive mark is treated like a sensitive
 /// attribute.
-pub(super) fn reach_of_marks(marks: Marks) -> Option<Reach> {
+pub(super) fn marks_reach(marks: Marks) -> Option<Reach> {
     match marks {
         Marks::NONE => None,
         Marks::SENSITIVE => Some(Reach::Full),
@@ -46,7 +46,7 @@ pub(super) fn reach_of_marks(marks: Marks) -> Option<Reach> {
 }
 
 /// The reach of a write-only or sensitive attribute.
-pub(super) fn reach_of_attribute(attribute: &Attribute) -> Option<Reach> {
+pub(super) fn attribute_reach(attribute: &Attribute) -> Option<Reach> {
     match attribute {
         Attribute { write_only: true, .. } => Some(Reach::Nobody),
         Attribute { sensitive: true, .. } => Some(Reach::Full),
@@ -55,64 +55,66 @@ pub(super) fn reach_of_attribute(attribute: &Attribute) -> Option<Reach> {
 }
 
 /// Calls `found` with each secret string and number.
-pub(super) fn each_secret<'v>(block: &Block, value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
-    Search { found }.block(block, value);
+pub(super) fn for_each_secret<'v>(block: &Block, value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
+    SecretFinder { found }.visit_block(block, value);
 }
 
-/// Like [`each_secret`], for a value without a schema.
-pub(super) fn each_schemaless_secret<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
-    Search { found }.open(value);
+/// Like [`for_each_secret`], for a value without a schema.
+pub(super) fn for_each_schemaless_secret<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
+    SecretFinder { found }.visit_dynamic(value);
 }
 
 /// Calls `found` with each string and number.
-pub(super) fn each_leaf<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Value)) {
+pub(super) fn for_each_leaf<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Value)) {
     match value.kind() {
         ValueKind::String(_) | ValueKind::Number(_) => found(value),
-        _ => value.children().for_each(|child| each_leaf(child, found)),
+        _ => value.children().for_each(|child| for_each_leaf(child, found)),
     }
 }
 
-struct Search<'f, 'v> {
+struct SecretFinder<'f, 'v> {
     found: &'f mut dyn FnMut(&'v Value, Reach, Evidence),
 }
 
-impl<'v> Search<'_, 'v> {
-    fn block(&mut self, block: &Block, value: &'v Value) {
-        if self.is_secret_as_a_whole(value) {
+impl<'v> SecretFinder<'_, 'v> {
+    fn visit_block(&mut self, block: &Block, value: &'v Value) {
+        if self.collect_if_marked(value) {
             return;
         }
-        self.attributes(&block.attributes, value);
+        self.visit_attributes(&block.attributes, value);
         for nested in &block.blocks {
             let Some(content) = value.attribute(&nested.name) else { continue };
-            self.nested(nested.nesting, content, &mut |search, object| search.block(&nested.block, object));
+            self.visit_nested(nested.nesting, content, &mut |search, object| search.visit_block(&nested.block, object));
         }
     }
 
-    fn attributes(&mut self, attributes: &[Attribute], object: &'v Value) {
-        if self.is_secret_as_a_whole(object) {
+    fn visit_attributes(&mut self, attributes: &[Attribute], object: &'v Value) {
+        if self.collect_if_marked(object) {
             return;
         }
         for attribute in attributes {
             let Some(value) = object.attribute(&attribute.name) else { continue };
-            if let Some(reach) = reach_of_attribute(attribute) {
-                self.take(value, reach);
+            if let Some(reach) = attribute_reach(attribute) {
+                self.collect(value, reach);
             }
             // A sensitive attribute can contain a write-only one, which is more restricted.
             match &attribute.ty {
-                AttributeType::Plain(Type::Dynamic) => self.open(value),
-                AttributeType::Plain(_) => self.plain(value),
+                AttributeType::Plain(Type::Dynamic) => self.visit_dynamic(value),
+                AttributeType::Plain(_) => self.visit_plain(value),
                 AttributeType::Nested(NestedObject { nesting, attributes }) => {
-                    self.nested(*nesting, value, &mut |search, object| search.attributes(attributes, object));
+                    self.visit_nested(*nesting, value, &mut |search, object| {
+                        search.visit_attributes(attributes, object)
+                    });
                 }
             }
         }
     }
 
-    fn nested(&mut self, nesting: Nesting, value: &'v Value, each: &mut dyn FnMut(&mut Self, &'v Value)) {
+    fn visit_nested(&mut self, nesting: Nesting, value: &'v Value, each: &mut dyn FnMut(&mut Self, &'v Value)) {
         match nesting {
             Nesting::Single | Nesting::Group => each(self, value),
             Nesting::List | Nesting::Set | Nesting::Map => {
-                if !self.is_secret_as_a_whole(value) {
+                if !self.collect_if_marked(value) {
                     value.children().for_each(|object| each(self, object));
                 }
             }
@@ -120,47 +122,47 @@ impl<'v> Search<'_, 'v> {
     }
 
     /// Searches a dynamic value, in which field names can also suggest secrets.
-    fn open(&mut self, value: &'v Value) {
-        if self.is_secret_as_a_whole(value) {
+    fn visit_dynamic(&mut self, value: &'v Value) {
+        if self.collect_if_marked(value) {
             return;
         }
         for (_, field) in value.as_entries().into_iter().flatten().filter(|(name, _)| names_a_secret(name)) {
-            each_leaf(field, &mut |leaf| (self.found)(leaf, Reach::Full, Evidence::Guessed));
+            for_each_leaf(field, &mut |leaf| (self.found)(leaf, Reach::Full, Evidence::Guessed));
         }
-        value.children().for_each(|child| self.open(child));
+        value.children().for_each(|child| self.visit_dynamic(child));
     }
 
-    fn plain(&mut self, value: &'v Value) {
-        if !self.is_secret_as_a_whole(value) {
-            value.children().for_each(|child| self.plain(child));
+    fn visit_plain(&mut self, value: &'v Value) {
+        if !self.collect_if_marked(value) {
+            value.children().for_each(|child| self.visit_plain(child));
         }
     }
 
     /// Collects the whole value if it is marked or is a Pulumi secret.
-    fn is_secret_as_a_whole(&mut self, value: &'v Value) -> bool {
+    fn collect_if_marked(&mut self, value: &'v Value) -> bool {
         if value.marks() == Marks::WITHHELD {
             // The elements of a set have no marks of their own.
             let is_leaf = matches!(value.kind(), ValueKind::String(_) | ValueKind::Number(_) | ValueKind::Set(..));
             // A JSON document mixes a secret with its neighbours.
             if is_leaf && !value.as_str().is_some_and(|text| text.starts_with(['{', '['])) {
-                each_leaf(value, &mut |leaf| (self.found)(leaf, Reach::Nobody, Evidence::Guessed));
+                for_each_leaf(value, &mut |leaf| (self.found)(leaf, Reach::Nobody, Evidence::Guessed));
             }
             return false;
         }
-        let reach = reach_of_marks(value.marks()).or_else(|| is_pulumi_secret(value).then_some(Reach::Nobody));
+        let reach = marks_reach(value.marks()).or_else(|| is_pulumi_secret(value).then_some(Reach::Nobody));
         if let Some(reach) = reach {
-            self.take(value, reach);
+            self.collect(value, reach);
         }
         reach.is_some()
     }
 
     /// Collects the whole value. Nested marks can restrict the reach further.
-    fn take(&mut self, value: &'v Value, reach: Reach) {
-        let reach = reach_of_marks(value.marks()).map_or(reach, |own| own.max(reach));
+    fn collect(&mut self, value: &'v Value, reach: Reach) {
+        let reach = marks_reach(value.marks()).map_or(reach, |own| own.max(reach));
         match value.kind() {
             ValueKind::String(text) if matches!(&**text, SIGNATURE | SECRET_SIGNATURE) => {}
             ValueKind::String(_) | ValueKind::Number(_) => (self.found)(value, reach, Evidence::Declared),
-            _ => value.children().for_each(|child| self.take(child, reach)),
+            _ => value.children().for_each(|child| self.collect(child, reach)),
         }
     }
 }

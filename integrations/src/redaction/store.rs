@@ -21,7 +21,7 @@ pub const MAXIMUM_BYTES: usize = 128 << 20;
 const ENCODING_FACTOR: usize = 8;
 
 /// A shorter secret hides only values that equal it: the secret `0` must not hide `0.0.0.0/0` from a policy.
-const SHORTEST_SUBSTRING: usize = 4;
+const MIN_SUBSTRING_LEN: usize = 4;
 
 /// How often a request that waits for an index checks for an interrupt.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -96,7 +96,7 @@ impl Store {
     }
 
     fn index(&mut self, Secret { text, reach }: &Secret) {
-        if text.trim().len() < SHORTEST_SUBSTRING {
+        if text.trim().len() < MIN_SUBSTRING_LEN {
             self.words.add_text(text);
             return;
         }

@@ -20,7 +20,7 @@ fn sensitive(attribute: Attribute) -> Attribute {
     Attribute { sensitive: true, ..attribute }
 }
 
-fn block_of(attributes: impl IntoIterator<Item = Attribute>) -> Block {
+fn block_with(attributes: impl IntoIterator<Item = Attribute>) -> Block {
     Block { attributes: attributes.into_iter().collect(), ..Block::default() }
 }
 
@@ -29,8 +29,8 @@ fn nested(name: &str, nesting: Nesting, block: Block) -> NestedBlock {
 }
 
 /// What is seen of a value of which everything was learned before, as it is in an operation.
-fn seen(block: &Block, value: &Value, view: &View<'_>) -> State {
-    let known = Known::default().scoped();
+fn learn_and_project(block: &Block, value: &Value, view: &View<'_>) -> State {
+    let known = KnownSecrets::default().scoped();
     known.learn(block, value);
     project(block, value, view, &known)
 }
@@ -53,7 +53,7 @@ fn users() -> (Block, Value) {
             .collect(),
         blocks: modes
             .iter()
-            .map(|(name, nesting)| nested(&format!("{name}_block"), *nesting, block_of(attributes())))
+            .map(|(name, nesting)| nested(&format!("{name}_block"), *nesting, block_with(attributes())))
             .collect(),
         ..Block::default()
     };
@@ -78,14 +78,14 @@ fn users() -> (Block, Value) {
 #[test]
 fn omits_sensitive_attributes_in_every_nesting() {
     let (block, value) = users();
-    let state = seen(&block, &value, &REDACTED);
+    let state = learn_and_project(&block, &value, &REDACTED);
     insta::assert_json_snapshot!(json!({"value": state.value, "redacted": state.redacted}));
     assert!(state.unknown.is_empty());
 }
 
 #[test]
 fn omits_whole_and_null_sensitive_attributes() {
-    let block = block_of([
+    let block = block_with([
         sensitive(plain("map", Type::map(Type::list(Type::String)))),
         sensitive(plain("dynamic", Type::Dynamic)),
         sensitive(Attribute::nested("nested", Nesting::List, vec![plain("inner", Type::String)])),
@@ -102,7 +102,7 @@ fn omits_whole_and_null_sensitive_attributes() {
         ("unknown", Value::unknown(Type::String)),
         ("clear", Value::string("x")),
     ]);
-    let state = seen(&block, &value, &REDACTED);
+    let state = learn_and_project(&block, &value, &REDACTED);
     assert_eq!(state.value, json!({"clear": "x"}));
     assert_eq!(state.redacted, ["map", "dynamic", "nested", "null", "unknown"]);
     assert!(state.unknown.is_empty(), "that it is not known is a part of the secret");
@@ -111,8 +111,8 @@ fn omits_whole_and_null_sensitive_attributes() {
 #[test]
 fn omits_write_only_attributes_in_every_view() {
     let write_only = Attribute { write_only: true, ..plain("token", Type::String) };
-    let mut block = block_of([write_only.clone(), plain("copy", Type::String)]);
-    block.blocks.push(nested("auth", Nesting::Set, block_of([write_only])));
+    let mut block = block_with([write_only.clone(), plain("copy", Type::String)]);
+    block.blocks.push(nested("auth", Nesting::Set, block_with([write_only])));
     let auth = Value::object([("token", Value::string("canary-inner"))]);
     let value = Value::object([
         ("token", Value::string("canary")),
@@ -120,7 +120,7 @@ fn omits_write_only_attributes_in_every_view() {
         ("auth", Value::set(auth.ty(), [auth])),
     ]);
     for values in [Values::Redacted, Values::Full] {
-        let state = seen(&block, &value, &View { values, ..REDACTED });
+        let state = learn_and_project(&block, &value, &View { values, ..REDACTED });
         assert_eq!(state.value, json!({"copy": "(sensitive)", "auth": [{}]}), "{values:?}");
         assert_eq!(state.redacted, ["token", "copy", "auth[0].token"], "{values:?}");
     }
@@ -128,10 +128,10 @@ fn omits_write_only_attributes_in_every_view() {
 
 #[test]
 fn redacts_copies_of_never_sent_secrets() {
-    let block = block_of([plain("url", Type::String), plain("private", Type::String), plain("pin", Type::Number)]);
-    let provider = block_of([sensitive(plain("key", Type::String)), plain("region", Type::String)]);
+    let block = block_with([plain("url", Type::String), plain("private", Type::String), plain("pin", Type::Number)]);
+    let provider = block_with([sensitive(plain("key", Type::String)), plain("region", Type::String)]);
     let config = Value::object([("key", Value::string("hunter2")), ("region", Value::string("somewhere"))]);
-    let known = Known::default();
+    let known = KnownSecrets::default();
     known.learn_unseen(&provider, &config);
     known.learn_all(&Value::object([("pin", Value::number(123_456_i64))]));
     known.learn_text("private bytes");
@@ -149,11 +149,11 @@ fn redacts_copies_of_never_sent_secrets() {
 
 #[test]
 fn omits_and_lists_unknown_values() {
-    let inner = || block_of([plain("a", Type::String), plain("b", Type::String)]);
+    let inner = || block_with([plain("a", Type::String), plain("b", Type::String)]);
     let pair = |a: Value| Value::object([("a", a), ("b", Value::string("b"))]);
     let (unknown, known) = (Value::unknown(Type::String), Value::string("a"));
     let ty = pair(known.clone()).ty();
-    let mut block = block_of([
+    let mut block = block_with([
         plain("text", Type::String),
         plain("list", Type::list(Type::String)),
         plain("set", Type::set(Type::String)),
@@ -172,16 +172,16 @@ fn omits_and_lists_unknown_values() {
         ("block", Value::list(ty.clone(), [pair(known), pair(unknown), Value::unknown(ty.clone())])),
         ("gone", Value::unknown(ty)),
     ]);
-    let state = seen(&block, &value, &REDACTED);
+    let state = learn_and_project(&block, &value, &REDACTED);
     insta::assert_json_snapshot!(json!({"value": state.value, "unknown": state.unknown}));
     assert!(state.redacted.is_empty());
-    let whole = seen(&block, &Value::unknown(block.implied_type()), &REDACTED);
+    let whole = learn_and_project(&block, &Value::unknown(block.implied_type()), &REDACTED);
     assert_eq!((whole.value, whole.unknown), (json!(null), vec![String::new()]));
 }
 
 #[test]
 fn redacts_dynamic_values_by_content_and_name() {
-    let block = block_of([plain("props", Type::Dynamic), sensitive(plain("key", Type::String))]);
+    let block = block_with([plain("props", Type::Dynamic), sensitive(plain("key", Type::String))]);
     let props = Value::object([
         ("url", Value::string("https://x/?key=canary-1")),
         ("db_password", Value::string("not known")),
@@ -191,25 +191,25 @@ fn redacts_dynamic_values_by_content_and_name() {
         ("map", Value::map(Type::String, [("credentials", Value::string("not known")), ("x", Value::string("y"))])),
     ]);
     let value = Value::object([("props", props), ("key", Value::string("canary-1"))]);
-    let state = seen(&block, &value, &REDACTED);
+    let state = learn_and_project(&block, &value, &REDACTED);
     insta::assert_json_snapshot!(json!({"value": state.value, "redacted": state.redacted}));
 
-    let omitted = seen(&block, &value, &View { dynamic: Dynamic::Omit, ..REDACTED });
+    let omitted = learn_and_project(&block, &value, &View { dynamic: Dynamic::Omit, ..REDACTED });
     assert_eq!((omitted.value, omitted.redacted), (json!({}), vec!["props".to_owned(), "key".to_owned()]));
-    let full = seen(&block, &value, &View { values: Values::Full, ..REDACTED });
+    let full = learn_and_project(&block, &value, &View { values: Values::Full, ..REDACTED });
     assert_eq!(full.value["props"]["db_password"], "not known");
     assert_eq!(full.value["key"], "canary-1");
 
     // A guessed secret is redacted throughout its own resource.
     let props = Value::object([("secret", Value::string("canary-2")), ("note", Value::string("it is canary-2"))]);
     let noted = Value::object([("props", props), ("key", Value::null(Type::String))]);
-    assert!(!seen(&block, &noted, &REDACTED).value.to_string().contains("canary-2"));
+    assert!(!learn_and_project(&block, &noted, &REDACTED).value.to_string().contains("canary-2"));
 }
 
 #[test]
 fn omits_pulumi_secrets_in_every_view() {
     let block =
-        block_of([plain("props", Type::Dynamic), plain("set", Type::set(Type::String)), plain("x", Type::String)]);
+        block_with([plain("props", Type::Dynamic), plain("set", Type::set(Type::String)), plain("x", Type::String)]);
     let secret = Value::object([
         ("4dabf18193072939515e22adb298388d", Value::string("1b47061264138c4ac30d75fd1eb44270")),
         ("value", Value::string("canary-1")),
@@ -221,7 +221,7 @@ fn omits_pulumi_secrets_in_every_view() {
         ("x", Value::string("canary-1, canary-2")),
     ]);
     for values in [Values::Redacted, Values::Full] {
-        let state = seen(&block, &value, &View { values, ..REDACTED });
+        let state = learn_and_project(&block, &value, &View { values, ..REDACTED });
         assert_eq!(state.value, json!({"props": {"c": [null]}, "x": "(sensitive)"}), "{values:?}");
         assert_eq!(state.redacted, ["props.a", "props.b", "props.c[0]", "set", "x"], "{values:?}");
     }
@@ -229,7 +229,7 @@ fn omits_pulumi_secrets_in_every_view() {
 
 #[test]
 fn scrubs_diagnostics_and_paths() {
-    let known = Known::default();
+    let known = KnownSecrets::default();
     known.learn_text("pass\"word");
     known.learn_text("short");
     let path = Path::root().attribute("props").key("pass\"word").index(2).attribute("x");
@@ -259,7 +259,7 @@ fn drift_lists_paths_without_values() {
         .with_attribute("set", Value::set(bob("").ty(), [bob("")]))
         .with_attribute("map", Value::map(bob("").ty(), [("one", bob("canary of ann")), ("a canary of ann", bob(""))]))
         .with_attribute("single_block", Value::null(bob("").ty()));
-    let known = Known::default();
+    let known = KnownSecrets::default();
     known.learn(&block, &prior);
     let paths = [
         "list[1].password",
@@ -280,35 +280,37 @@ fn drift_lists_paths_without_values() {
 #[test]
 fn views_hide_all_or_unlisted_attributes() {
     let (block, value) = users();
-    let none = seen(&block, &value, &View { values: Values::None, ..REDACTED });
+    let none = learn_and_project(&block, &value, &View { values: Values::None, ..REDACTED });
     assert_eq!(none.value, json!({}));
     assert!(none.redacted.contains(&"list".to_owned()) && none.redacted.contains(&"set_block".to_owned()));
-    let absent = seen(&block, &Value::null(block.implied_type()), &View { values: Values::None, ..REDACTED });
+    let absent =
+        learn_and_project(&block, &Value::null(block.implied_type()), &View { values: Values::None, ..REDACTED });
     assert_eq!(absent, State::default());
 
     let attributes = ["list.name", "list.password", "map.one.name", "set"].map(str::to_owned);
-    let some = seen(&block, &value, &View { attributes: Some(&attributes), ..REDACTED });
+    let some = learn_and_project(&block, &value, &View { attributes: Some(&attributes), ..REDACTED });
     insta::assert_json_snapshot!(json!({"value": some.value, "redacted": some.redacted}));
-    let full = seen(&block, &value, &View { attributes: Some(&attributes), values: Values::Full, ..REDACTED });
+    let full =
+        learn_and_project(&block, &value, &View { attributes: Some(&attributes), values: Values::Full, ..REDACTED });
     assert_eq!(full.value["list"][1], json!({"name": "bob", "password": "canary of bob"}));
     assert_eq!(full.value["map"], json!({"one": {"name": "ann"}, "two": {}}));
 }
 
 #[test]
 fn restricted_view_omits_hidden_map_keys() {
-    let block = block_of([plain("tags", Type::map(Type::String))]);
+    let block = block_with([plain("tags", Type::map(Type::String))]);
     let value =
         Value::object([("tags", Value::map(Type::String, [("a", Value::string("1")), ("b", Value::string("2"))]))]);
     let attributes = ["tags.a".to_owned()];
-    let state = seen(&block, &value, &View { attributes: Some(&attributes), ..REDACTED });
+    let state = learn_and_project(&block, &value, &View { attributes: Some(&attributes), ..REDACTED });
     assert_eq!((state.value, state.redacted), (json!({"tags": {"a": "1"}}), vec!["tags".to_owned()]));
 }
 
 #[test]
 fn sends_ids_and_identities_unless_secret() {
-    let known = Known::default();
+    let known = KnownSecrets::default();
     known.learn_text("secret-id");
-    let block = |id: Attribute| block_of([id]);
+    let block = |id: Attribute| block_with([id]);
     let state = |id: Value| Value::object([("id", id)]);
     let plain_block = block(plain("id", Type::String));
     assert_eq!(id(&plain_block, &state(Value::string("i-1")), &known).as_deref(), Some("i-1"));
@@ -339,8 +341,8 @@ fn encodes_numbers_without_precision_loss() {
         "123456789012345678901234567890.5",
     ];
     let numbers = texts.map(|text| Value::number(text.parse::<denobridge_core::cty::Number>().unwrap()));
-    let block = block_of([plain("n", Type::list(Type::Number))]);
-    let state = seen(&block, &Value::object([("n", Value::list(Type::Number, numbers))]), &REDACTED);
+    let block = block_with([plain("n", Type::list(Type::Number))]);
+    let state = learn_and_project(&block, &Value::object([("n", Value::list(Type::Number, numbers))]), &REDACTED);
     insta::assert_snapshot!(state.value.to_string());
 }
 
@@ -349,13 +351,13 @@ fn schema_mismatch_leaks_no_values() {
     let (block, _) = users();
     let list = Value::list(Type::String, [Value::string("canary")]);
     let value = Value::object([("set", Value::string("canary")), ("map", list.clone()), ("single", list)]);
-    let state = project(&block, &value, &REDACTED, &Known::default());
+    let state = project(&block, &value, &REDACTED, &KnownSecrets::default());
     assert_eq!(state.value, json!({"single": {}, "map": [{}]}));
 }
 
 #[test]
 fn matches_fragments_of_secrets() {
-    let known = Known::default();
+    let known = KnownSecrets::default();
     let long: String = (0..1000).map(|number| format!("part {number}, ")).collect();
     known.learn_text(&long);
     known.learn_text("KEY START\n  abcdefgh\nxy\n");
@@ -376,8 +378,8 @@ fn matches_fragments_of_secrets() {
 
 #[test]
 fn full_store_redacts_everything() {
-    let known = Known::default();
-    let block = block_of([plain("a", Type::String)]);
+    let known = KnownSecrets::default();
+    let block = block_with([plain("a", Type::String)]);
     let value = Value::object([("a", Value::string("x"))]);
     for number in 0..=MAXIMUM_SECRETS {
         known.learn_text(&format!("secret {number}"));

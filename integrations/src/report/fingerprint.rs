@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 pub(super) struct Fingerprint(Vec<(u64, u64)>);
 
 impl Fingerprint {
-    pub(super) fn of(state: &Json) -> Self {
+    pub(super) fn from_state(state: &Json) -> Self {
         let mut fingerprint = Self::default();
         fingerprint.add(0, state);
         fingerprint.0.sort_unstable();
@@ -18,7 +18,7 @@ impl Fingerprint {
     }
 
     /// Whether every attribute that both states know has the same value.
-    pub(super) fn agrees_with(&self, other: &Self) -> bool {
+    pub(super) fn is_compatible_with(&self, other: &Self) -> bool {
         self.0.iter().all(|(path, value)| {
             let found = other.0.binary_search_by_key(path, |(path, _)| *path);
             found.ok().is_none_or(|index| other.0[index].1 == *value)

@@ -25,7 +25,8 @@ impl ValueLimits {
         let attributes = integrations.iter().filter_map(|integration| integration.attributes.clone());
         Self {
             values: if hides_values { Values::None } else { Values::Redacted },
-            attributes: attributes.reduce(|left, right| covered(&left, &right).chain(covered(&right, &left)).collect()),
+            attributes: attributes
+                .reduce(|left, right| allowed_paths(&left, &right).chain(allowed_paths(&right, &left)).collect()),
             dynamic: if omits_dynamic { Dynamic::Omit } else { Dynamic::Walk },
             inherited: !integrations.is_empty(),
         }
@@ -39,7 +40,7 @@ impl ValueLimits {
 }
 
 /// The `paths` that are equal to, or nested in, one of `allowed`.
-fn covered(paths: &[String], allowed: &[String]) -> impl Iterator<Item = String> {
+fn allowed_paths(paths: &[String], allowed: &[String]) -> impl Iterator<Item = String> {
     let is_within = |path: &str, parent: &str| {
         !parent.is_empty() && path.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
     };

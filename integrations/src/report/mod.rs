@@ -4,11 +4,11 @@
 //! interleave. `RUN.html` is a self-contained page generated from those lines.
 
 mod fingerprint;
+mod history;
 mod limits;
 mod page;
 mod request;
 mod rows;
-mod story;
 #[cfg(test)]
 mod tests;
 
@@ -30,15 +30,15 @@ use crate::Hook;
 use crate::configuration::{Dynamic, Values};
 use crate::protocol::{Run, Status};
 use crate::redaction::View;
-use crate::run::RunFolder;
+use crate::run_state::RunFolder;
 
 pub(crate) use limits::ValueLimits;
 use request::request_id;
-pub(crate) use request::{Step, next_request};
+pub(crate) use request::{Step, next_request_number};
 
 /// An integration's response and its effect.
 #[derive(Debug)]
-pub(crate) struct Answer<'a> {
+pub(crate) struct ResponseRecord<'a> {
     pub(crate) run: &'a Run,
     pub(crate) hook: Hook,
     /// The request number of the event.
@@ -72,7 +72,7 @@ impl Report {
     }
 
     /// Appends an event.
-    pub(crate) fn event(&self, hook: Hook, request: u64, subject: &str, params: &impl Serialize) {
+    pub(crate) fn append_event(&self, hook: Hook, request: u64, subject: &str, params: &impl Serialize) {
         #[derive(Serialize)]
         struct Line<'a, P> {
             kind: &'static str,
@@ -82,11 +82,11 @@ impl Report {
             subject: &'a str,
             params: &'a P,
         }
-        self.write(&Line { kind: "event", time: now(), hook, request: request_id(request), subject, params });
+        self.write(&Line { kind: "event", time: unix_time(), hook, request: request_id(request), subject, params });
     }
 
     /// Appends a response.
-    pub(crate) fn answer(&self, answer: &Answer<'_>) {
+    pub(crate) fn append_response(&self, answer: &ResponseRecord<'_>) {
         #[derive(Serialize)]
         struct Line<'a> {
             kind: &'static str,
@@ -106,7 +106,7 @@ impl Report {
         }
         let line = Line {
             kind: "answer",
-            time: now(),
+            time: unix_time(),
             hook: answer.hook,
             request: request_id(answer.request),
             run: &answer.run.id,
@@ -146,7 +146,7 @@ impl Report {
 
     /// Replaces the page atomically.
     fn write_page(&self) -> io::Result<()> {
-        let page = page::of(BufReader::new(File::open(&self.path)?))?;
+        let page = page::render(BufReader::new(File::open(&self.path)?))?;
         write_atomically(&self.path.with_extension("html"), page.as_bytes())
     }
 
@@ -165,7 +165,7 @@ impl Report {
             line.push(b'\n');
             let mut file = self.file.lock();
             if file.is_none() {
-                *file = Some(open(&self.path)?);
+                *file = Some(open_private(&self.path)?);
             }
             file.as_mut().map_or(Ok(()), |file| file.write_all(&line))
         });
@@ -176,7 +176,7 @@ impl Report {
 }
 
 /// An event's name in the report. A label can contain attribute values, so a restricted report uses only `params`.
-pub(crate) fn subject(label: &str, view: &View<'_>, params: &impl Serialize) -> String {
+pub(crate) fn event_subject(label: &str, view: &View<'_>, params: &impl Serialize) -> String {
     if view.values != Values::None && view.attributes.is_none() && view.dynamic == Dynamic::Walk {
         return label.to_owned();
     }
@@ -190,7 +190,7 @@ pub(crate) fn subject(label: &str, view: &View<'_>, params: &impl Serialize) -> 
 }
 
 /// Opens the file with owner-only permissions, because it contains state.
-fn open(path: &Path) -> io::Result<File> {
+fn open_private(path: &Path) -> io::Result<File> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }
@@ -202,6 +202,6 @@ fn open(path: &Path) -> io::Result<File> {
 }
 
 /// Seconds since 1970.
-fn now() -> f64 {
+fn unix_time() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |time| (time.as_secs_f64() * 1e3).round() / 1e3)
 }

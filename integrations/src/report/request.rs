@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use serde_json::Value as Json;
 
 use super::fingerprint::Fingerprint;
-use super::story::{Answered, text};
+use super::history::{ResponseLine, string_or_empty};
 use crate::{Hook, Moment};
 
 /// A request number that is unique among all processes of a run: the process ID, then a 32-bit counter.
-pub(crate) fn next_request() -> u64 {
+pub(crate) fn next_request_number() -> u64 {
     static COUNTER: AtomicU32 = AtomicU32::new(0);
     u64::from(std::process::id()) << u32::BITS | u64::from(COUNTER.fetch_add(1, Ordering::Relaxed))
 }
@@ -33,7 +33,7 @@ pub(crate) enum Step {
 }
 
 impl Step {
-    pub(crate) fn of(hook: Hook) -> Self {
+    pub(crate) fn from_hook(hook: Hook) -> Self {
         match hook {
             Hook::PreRefresh | Hook::PostRefresh => Self::Refresh,
             Hook::PrePlan | Hook::PostPlan => Self::Plan,
@@ -77,7 +77,7 @@ pub(super) struct Request {
     pub(super) drift: Vec<String>,
     pub(super) diagnostics: Vec<String>,
     pub(super) milliseconds: Option<f64>,
-    pub(super) answers: Vec<Answered>,
+    pub(super) answers: Vec<ResponseLine>,
     /// Whether the command is a destroy, whose final plan supersedes a normal plan.
     pub(super) in_destroy: bool,
     pub(super) completed: bool,
@@ -91,10 +91,10 @@ impl Request {
         let kind = if matches!(step, Step::Refresh | Step::Plan) { Step::Apply } else { step };
         Self {
             step,
-            subject: text(&line["subject"]),
+            subject: string_or_empty(&line["subject"]),
             process: line["request"].as_str().and_then(|id| id.split_once('-')?.0.parse().ok()),
             qualified_type: format!("{project} {kind:?} {}", resource["type"]),
-            address: (step == Step::Stage).then(|| text(&line["subject"])),
+            address: (step == Step::Stage).then(|| string_or_empty(&line["subject"])),
             id: resource["id"].as_str().map(str::to_owned),
             in_destroy: line["params"]["run"]["operation"] == "destroy",
             completed: step == Step::Stage,
@@ -106,25 +106,25 @@ impl Request {
         let params = &line["params"];
         if let Some(address) = ["urn", "address"].iter().find_map(|key| params["resource"][key].as_str()) {
             self.address = Some(address.to_owned());
-            self.subject = text(&line["subject"]);
+            self.subject = string_or_empty(&line["subject"]);
         }
         let state = |keys: &[&str]| keys.iter().map(|key| &params[key]).find(|state| !state.is_null());
         let refreshed = state(&["new_state"]).filter(|_| self.step == Step::Refresh);
-        self.current = refreshed.or_else(|| state(&["prior_state"])).map(Fingerprint::of);
+        self.current = refreshed.or_else(|| state(&["prior_state"])).map(Fingerprint::from_state);
         if let Some(desired) = state(&["planned_state", "proposed_state", "config"]) {
-            self.desired = Fingerprint::of(desired);
+            self.desired = Fingerprint::from_state(desired);
         }
         let list = |key: &str| params[key].as_array().into_iter().flatten();
         self.action = params["action"].as_str().map(str::to_owned);
-        self.drift = list("drift").map(text).collect();
-        self.diagnostics = list("diagnostics").map(|diagnostic| text(&diagnostic["summary"])).collect();
+        self.drift = list("drift").map(string_or_empty).collect();
+        self.diagnostics = list("diagnostics").map(|diagnostic| string_or_empty(&diagnostic["summary"])).collect();
         self.failed = list("diagnostics").any(|diagnostic| diagnostic["severity"] == "error");
         self.milliseconds = params["duration_ms"].as_f64();
         self.completed = hook.moment() == Moment::After;
     }
 
     pub(super) fn status(&self) -> Status {
-        if self.answers.iter().any(Answered::is_denial) {
+        if self.answers.iter().any(ResponseLine::is_denial) {
             Status::Denied
         } else if self.failed {
             Status::Failed

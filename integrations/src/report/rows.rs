@@ -30,7 +30,7 @@ impl Row<'_> {
     }
 
     /// The planned action. Later plans of the two halves of a replacement do not override it.
-    pub(super) fn planned(&self) -> Option<&str> {
+    pub(super) fn planned_action(&self) -> Option<&str> {
         let plans = self.requests.iter().filter(|request| request.step == Step::Plan);
         plans.fold(None, |planned, plan| match planned {
             Some("replace") if !plan.in_destroy => planned,
@@ -47,7 +47,7 @@ impl Row<'_> {
                     _ => earlier.process == request.process && earlier.current.is_some() == request.current.is_some(),
                 }
         };
-        let follows_plan = || match (self.planned(), request.action.as_deref()) {
+        let follows_plan = || match (self.planned_action(), request.action.as_deref()) {
             (Some("replace"), Some("create" | "delete")) | (None, _) => true,
             (planned, action) => {
                 planned == action || request.in_destroy || request.step == Step::Plan && planned == Some("no-op")
@@ -58,10 +58,11 @@ impl Row<'_> {
             && (request.action.is_none() || follows_plan())
     }
 
-    fn agrees_with(&self, request: &Request) -> bool {
+    fn is_compatible_with(&self, request: &Request) -> bool {
         self.requests.iter().all(|earlier| {
             let current = earlier.current.as_ref().zip(request.current.as_ref());
-            earlier.desired.agrees_with(&request.desired) && current.is_none_or(|(left, right)| left.agrees_with(right))
+            earlier.desired.is_compatible_with(&request.desired)
+                && current.is_none_or(|(left, right)| left.is_compatible_with(right))
         })
     }
 }
@@ -96,7 +97,7 @@ impl<'r> Table<'r> {
             (row.name, row.address) = (&request.subject, Some(address));
             register(Key::Address(address));
         }
-        if request.action.as_deref() == Some("replace") && row.planned() != Some("replace") {
+        if request.action.as_deref() == Some("replace") && row.planned_action() != Some("replace") {
             register(Key::Replaced);
         }
         row.requests.push(request);
@@ -105,7 +106,7 @@ impl<'r> Table<'r> {
     fn find(&self, request: &'r Request) -> Option<usize> {
         let lookup = |key| self.index.get(&(&*request.qualified_type, key)).into_iter().flatten().copied();
         let accepts = |position: &usize| self.rows[*position].accepts(request);
-        let agrees = |position: &usize| self.rows[*position].agrees_with(request);
+        let agrees = |position: &usize| self.rows[*position].is_compatible_with(request);
         if let Some(position) = request.address.as_deref().and_then(|address| lookup(Key::Address(address)).next()) {
             return Some(position);
         }

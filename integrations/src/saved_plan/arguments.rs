@@ -23,7 +23,7 @@ const VALUE_FLAGS: [&str; 17] = [
 
 /// How a command uses a plan file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Usage {
+pub(crate) enum PlanUsage {
     /// `plan -out=FILE`
     Writes,
     /// `apply FILE`
@@ -32,7 +32,7 @@ pub(crate) enum Usage {
 
 /// The arguments that are needed to read a command's plan file.
 pub(super) struct Arguments {
-    pub(super) usage: Usage,
+    pub(super) usage: PlanUsage,
     pub(super) file: String,
     pub(super) chdir: Option<String>,
     /// The `-var` and `-var-file` flags.
@@ -44,11 +44,11 @@ impl Arguments {
     pub(super) fn parse(arguments: &[String], variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
         let line = CommandLine::parse(arguments, variable)?;
         let (usage, file) = match line.subcommand.as_str() {
-            "plan" => (Usage::Writes, line.value("out")?),
-            "apply" | "destroy" => (Usage::Applies, line.operand.as_deref()?),
+            "plan" => (PlanUsage::Writes, line.value("out")?),
+            "apply" | "destroy" => (PlanUsage::Applies, line.operand.as_deref()?),
             _ => return None,
         };
-        let variables = line.flags.iter().filter(|flag| flag.is_variable()).map(Flag::word).collect();
+        let variables = line.flags.iter().filter(|flag| flag.is_variable()).map(Flag::to_argument).collect();
         (!file.is_empty()).then(|| Self { usage, file: file.to_owned(), chdir: line.chdir.clone(), variables })
     }
 }
@@ -78,7 +78,7 @@ pub struct Flag {
 impl Flag {
     /// The flag as one argument.
     #[must_use]
-    pub fn word(&self) -> String {
+    pub fn to_argument(&self) -> String {
         self.value.as_ref().map_or_else(|| format!("-{}", self.name), |value| format!("-{}={value}", self.name))
     }
 

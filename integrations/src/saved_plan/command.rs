@@ -9,15 +9,15 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::SavedPlan;
-use super::arguments::{Arguments, Usage};
+use super::arguments::{Arguments, PlanUsage};
 use super::document::Document;
 use super::schemas::Schemas;
 use crate::configuration::VARIABLE;
 use crate::protocol::HostKind;
-use crate::run::{COMMAND_VARIABLE, Place, RUN_VARIABLE};
+use crate::run_state::{COMMAND_VARIABLE, RUN_VARIABLE, RunLocation};
 
 /// Prefixes of environment variables that apply to the user's command only.
-const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
+const EXCLUDED_ENV_PREFIXES: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
 
 type Environment = HashMap<OsString, OsString>;
 
@@ -66,7 +66,9 @@ pub fn is_terraform(program: &Path) -> bool {
 
 impl PlanCommand {
     /// Returns `None` if the command neither writes nor applies a plan file.
-    pub(crate) fn of(Invocation { program, arguments, directory, environment }: Invocation) -> Option<Self> {
+    pub(crate) fn from_invocation(
+        Invocation { program, arguments, directory, environment }: Invocation,
+    ) -> Option<Self> {
         Self::new(program.into(), &arguments, directory.into(), environment.into_iter().collect())
     }
 
@@ -75,11 +77,11 @@ impl PlanCommand {
         let command = Self { program, directory, environment, arguments };
         // `-out=/dev/null` saves nothing that could be read back.
         let is_discarded =
-            command.usage() == Usage::Writes && command.path().metadata().is_ok_and(|file| !file.is_file());
+            command.usage() == PlanUsage::Writes && command.path().metadata().is_ok_and(|file| !file.is_file());
         (!is_discarded).then_some(command)
     }
 
-    pub(crate) fn usage(&self) -> Usage {
+    pub(crate) fn usage(&self) -> PlanUsage {
         self.arguments.usage
     }
 
@@ -94,13 +96,15 @@ impl PlanCommand {
     }
 
     /// The name of the program.
-    pub(crate) fn tool(&self) -> String {
+    pub(crate) fn program_name(&self) -> String {
         self.program.file_stem().unwrap_or_default().to_string_lossy().into_owned()
     }
 
-    pub(crate) fn place(&self) -> Place {
+    pub(crate) fn location(&self) -> RunLocation {
         let root = self.root_module();
-        Place::of(HostKind::Terraform, &root.canonicalize().unwrap_or(root), |name| variable(&self.environment, name))
+        RunLocation::of(HostKind::Terraform, &root.canonicalize().unwrap_or(root), |name| {
+            variable(&self.environment, name)
+        })
     }
 
     fn root_module(&self) -> PathBuf {
@@ -128,7 +132,7 @@ impl PlanCommand {
         if needs_variables {
             output = self.output(subcommand, &self.arguments.variables, file).await.or(output);
         }
-        let name = format!("`{} {} -json`", self.tool(), subcommand.join(" "));
+        let name = format!("`{} {} -json`", self.program_name(), subcommand.join(" "));
         let output = output.map_err(|reason| format!("{name} failed: {reason}"))?;
         // Version managers and CI wrappers print lines of their own.
         let json = output.split(|byte| *byte == b'\n').find(|line| line.starts_with(b"{")).unwrap_or_default();
@@ -160,7 +164,8 @@ impl PlanCommand {
 
 /// Prepares a read-only command of the host, without the settings that apply to the user's command only.
 pub(crate) fn query_command(program: &Path, environment: &Environment) -> tokio::process::Command {
-    let is_inherited = |name: &OsStr| !NOT_INHERITED.iter().any(|prefix| name.to_string_lossy().starts_with(prefix));
+    let is_inherited =
+        |name: &OsStr| !EXCLUDED_ENV_PREFIXES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix));
     let mut command = tokio::process::Command::new(program);
     command.env_clear().envs(environment.iter().filter(|(name, _)| is_inherited(name)));
     // Providers that start for a schema or to read the state need no integrations.

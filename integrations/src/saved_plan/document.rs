@@ -10,7 +10,7 @@ use serde::de::IgnoredAny;
 use serde_json::{Map, Value as Json};
 
 use super::schemas::{Schemas, dynamic_block};
-use super::values::{self, Encoded};
+use super::values::{self, EncodedValue};
 use super::{Change, SavedPlan};
 use crate::protocol::{Action, AddressSource, Resource};
 
@@ -120,7 +120,7 @@ impl Document {
 
     fn other_values(&self) -> Vec<Value> {
         let decode =
-            |known, flags| Encoded { known, unknown: &Json::Null, sensitive: [flags; 2] }.decode(&Type::Dynamic);
+            |known, flags| EncodedValue { known, unknown: &Json::Null, sensitive: [flags; 2] }.decode(&Type::Dynamic);
         let declared = &self.configuration["root_module"]["variables"];
         let mut values: Vec<Value> = self
             .variables
@@ -165,8 +165,8 @@ impl ResourceChange {
     fn decode(&self, block: Arc<Block>, expressions: Option<&Json>) -> Result<Change, String> {
         let (diff, ty) = (&self.change, block.implied_type());
         let sensitive = [&diff.before_sensitive, &diff.after_sensitive];
-        let prior = Encoded { known: &diff.before, unknown: &Json::Null, sensitive }.decode(&ty);
-        let planned = Encoded { known: &diff.after, unknown: &diff.after_unknown, sensitive }.decode(&ty);
+        let prior = EncodedValue { known: &diff.before, unknown: &Json::Null, sensitive }.decode(&ty);
+        let planned = EncodedValue { known: &diff.after, unknown: &diff.after_unknown, sensitive }.decode(&ty);
         Ok(Change {
             resource: Resource {
                 type_name: Arc::clone(&self.type_name),
@@ -182,8 +182,8 @@ impl ResourceChange {
             },
             action: if self.mode == "managed" { Some(self.action()?) } else { None },
             reason: self.action_reason.clone(),
-            proposed: proposed(&block, &prior, &planned, expressions),
-            requires_replace: diff.replace_paths.iter().map(|steps| values::path(steps, &ty)).collect(),
+            proposed: reconstruct_proposed(&block, &prior, &planned, expressions),
+            requires_replace: diff.replace_paths.iter().map(|steps| values::decode_path(steps, &ty)).collect(),
             block,
             prior,
             planned,
@@ -206,7 +206,7 @@ impl ResourceChange {
 
 /// Reconstructs the proposed state, which a plan file lacks: the planned state without the top-level attributes that the
 /// provider filled in.
-fn proposed(block: &Block, prior: &Value, planned: &Value, expressions: Option<&Json>) -> Value {
+fn reconstruct_proposed(block: &Block, prior: &Value, planned: &Value, expressions: Option<&Json>) -> Value {
     let Some(expressions) = expressions.filter(|_| !planned.is_null()) else { return planned.clone() };
     let omitted = block.attributes.iter().filter(|attribute| expressions.get(&*attribute.name).is_none());
     omitted.fold(planned.clone(), |proposed, attribute| {

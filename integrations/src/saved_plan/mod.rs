@@ -21,9 +21,9 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::schema::Block;
 
 use crate::protocol::{Action, Resource};
-use crate::redaction::Known;
+use crate::redaction::KnownSecrets;
 
-pub(crate) use arguments::Usage;
+pub(crate) use arguments::PlanUsage;
 pub use arguments::{CommandLine, Flag};
 pub use command::{Invocation, is_terraform};
 pub(crate) use command::{PlanCommand, query_command};
@@ -63,7 +63,7 @@ pub(crate) struct Change {
 
 impl Change {
     /// Registers the change's secrets for redaction.
-    pub(crate) fn register_secrets(&self, known: &Known) {
+    pub(crate) fn register_secrets(&self, known: &KnownSecrets) {
         known.learn(&self.block, &self.prior);
         known.learn(&self.block, &self.planned);
     }

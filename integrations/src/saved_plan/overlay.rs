@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use super::Change;
 use crate::protocol::Action;
-use crate::redaction::{Known, path_text};
+use crate::redaction::{KnownSecrets, path_text};
 
 impl Change {
     /// Whether a provider's event with these params could be about this change. `applied` is the action being applied.
@@ -23,7 +23,7 @@ impl Change {
     }
 
     /// Removes every position that the plan marks as sensitive from an event's params, and lists it under `redacted`.
-    pub(crate) fn redact(&self, params: &mut Json, secrets: &Known) {
+    pub(crate) fn redact(&self, params: &mut Json, secrets: &KnownSecrets) {
         // The provider does not know the marks, so it cannot recognise copies of the short values.
         let known = secrets.scoped();
         self.register_secrets(&known);
@@ -109,9 +109,9 @@ fn remove_marked(sent: &mut Json, planned: &Value, path: &Path, removed: &mut Ve
 }
 
 /// Replaces the strings in `sent` that repeat a known secret.
-fn replace_copies(sent: &mut Json, known: &Known, path: &Path, replaced: &mut Vec<Json>) {
+fn replace_copies(sent: &mut Json, known: &KnownSecrets, path: &Path, replaced: &mut Vec<Json>) {
     match sent {
-        Json::String(text) if known.hides(text) => {
+        Json::String(text) if known.would_redact(text) => {
             *sent = MASK.into();
             replaced.push(path_text(path).into());
         }

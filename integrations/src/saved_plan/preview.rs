@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::schemas::dynamic_block;
-use super::values::Encoded;
+use super::values::EncodedValue;
 use super::{Change, SavedPlan};
-use crate::hooks::type_and_name;
+use crate::hooks::parse_urn;
 use crate::protocol::{Action, AddressSource, Resource};
 
 /// What the Pulumi engine plans to do with one resource.
@@ -46,25 +46,26 @@ impl From<&Value> for PreviewState {
         let scalar =
             |value: &Value| json::to_json(&value.clone().without_marks_deep(), &value.ty()).unwrap_or_default();
         Self {
-            known: tree(value, &|part| (part.children().next().is_none()).then(|| scalar(part))),
-            unknown: tree(value, &|part| (!part.is_known()).then_some(true.into())),
-            sensitive: tree(value, &|part| (!part.marks().is_empty()).then_some(true.into())),
+            known: mirror_tree(value, &|part| (part.children().next().is_none()).then(|| scalar(part))),
+            unknown: mirror_tree(value, &|part| (!part.is_known()).then_some(true.into())),
+            sensitive: mirror_tree(value, &|part| (!part.marks().is_empty()).then_some(true.into())),
         }
     }
 }
 
 /// Mirrors the structure of `value` down to the parts for which `leaf` has a result.
-fn tree(value: &Value, leaf: &dyn Fn(&Value) -> Option<Json>) -> Json {
+fn mirror_tree(value: &Value, leaf: &dyn Fn(&Value) -> Option<Json>) -> Json {
     leaf(value).unwrap_or_else(|| match (value.as_elements(), value.as_entries()) {
-        (Some(items), _) => items.iter().map(|item| tree(item, leaf)).collect(),
-        (_, Some(entries)) => entries.iter().map(|(name, entry)| (&**name, tree(entry, leaf))).collect(),
+        (Some(items), _) => items.iter().map(|item| mirror_tree(item, leaf)).collect(),
+        (_, Some(entries)) => entries.iter().map(|(name, entry)| (&**name, mirror_tree(entry, leaf))).collect(),
         _ => Json::Null,
     })
 }
 
 impl PreviewState {
     fn decode(&self) -> Value {
-        Encoded { known: &self.known, unknown: &self.unknown, sensitive: [&self.sensitive; 2] }.decode(&Type::Dynamic)
+        EncodedValue { known: &self.known, unknown: &self.unknown, sensitive: [&self.sensitive; 2] }
+            .decode(&Type::Dynamic)
     }
 }
 
@@ -84,7 +85,7 @@ impl From<Vec<PreviewStep>> for SavedPlan {
 
 impl From<PreviewStep> for Change {
     fn from(step: PreviewStep) -> Self {
-        let (token, name) = type_and_name(&step.urn).unwrap_or((&step.type_name, &step.urn));
+        let (token, name) = parse_urn(&step.urn).unwrap_or((&step.type_name, &step.urn));
         Self {
             resource: Resource {
                 name: Some(name.into()),

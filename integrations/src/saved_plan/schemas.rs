@@ -83,7 +83,7 @@ impl BlockJson {
     fn decode(&self) -> Block {
         let blocks = self.block_types.iter().map(|(name, nested)| NestedBlock {
             name: Arc::clone(name),
-            nesting: nesting(&nested.nesting_mode),
+            nesting: parse_nesting(&nested.nesting_mode),
             block: nested.block.decode(),
             min_items: 0,
             max_items: 0,
@@ -96,14 +96,14 @@ impl BlockJson {
 impl AttributeJson {
     fn decode(&self, name: &str) -> Attribute {
         let typed = match &self.nested_type {
-            Some(nested) => Attribute::nested(name, nesting(&nested.nesting_mode), nested.decode().attributes),
+            Some(nested) => Attribute::nested(name, parse_nesting(&nested.nesting_mode), nested.decode().attributes),
             None => Attribute::new(name, type_json::decode(self.ty.to_string().as_bytes()).unwrap_or(Type::Dynamic)),
         };
         Attribute { computed: self.computed, sensitive: self.sensitive, write_only: self.write_only, ..typed }
     }
 }
 
-fn nesting(mode: &str) -> Nesting {
+fn parse_nesting(mode: &str) -> Nesting {
     match mode {
         "list" => Nesting::List,
         "set" => Nesting::Set,

@@ -9,7 +9,7 @@ use crate::protocol::{Action, Counts, PlannedChange, StageEvent};
 
 impl SavedPlan {
     /// The plan's providers that are in an integration's scope.
-    pub(crate) fn scope_of(&self, integration: &Integration) -> BTreeSet<Arc<str>> {
+    pub(crate) fn providers_in_scope(&self, integration: &Integration) -> BTreeSet<Arc<str>> {
         self.providers.iter().filter(|provider| integration.is_for(provider)).cloned().collect()
     }
 

@@ -1,12 +1,12 @@
 use serde_json::{Value as Json, json};
 
 use super::SavedPlan;
-use super::arguments::{Arguments, Usage};
+use super::arguments::{Arguments, PlanUsage};
 use super::document::Document;
 use crate::protocol::Action;
-use crate::redaction::{Known, path_text};
+use crate::redaction::{KnownSecrets, path_text};
 
-fn plan_file(line: &str, environment: &[(&str, &str)]) -> Option<(Usage, String)> {
+fn plan_file(line: &str, environment: &[(&str, &str)]) -> Option<(PlanUsage, String)> {
     let variable =
         |name: &str| environment.iter().find(|(other, _)| *other == name).map(|(_, value)| (*value).to_owned());
     Arguments::parse(&shlex::split(line).unwrap(), variable).map(|arguments| (arguments.usage, arguments.file))
@@ -16,7 +16,7 @@ fn plan_file(line: &str, environment: &[(&str, &str)]) -> Option<(Usage, String)
 fn finds_plan_file_for_every_flag_spelling() {
     for line in ["plan -out p", "plan -out=p", "plan --out p", "-chdir=apply plan --out=p -json", "plan -out=q -out p"]
     {
-        assert_eq!(plan_file(line, &[]), Some((Usage::Writes, "p".into())), "{line}");
+        assert_eq!(plan_file(line, &[]), Some((PlanUsage::Writes, "p".into())), "{line}");
     }
     for line in [
         "apply p",
@@ -27,7 +27,7 @@ fn finds_plan_file_for_every_flag_spelling() {
         "apply -- p",
         "apply -new 1 p",
     ] {
-        assert_eq!(plan_file(line, &[]), Some((Usage::Applies, "p".into())), "{line}");
+        assert_eq!(plan_file(line, &[]), Some((PlanUsage::Applies, "p".into())), "{line}");
     }
     for line in ["", "plan", "plan -out=", "plan -var -out=p", "apply -replace a.b", "-help apply p", "show p"] {
         assert_eq!(plan_file(line, &[]), None, "{line}");
@@ -98,7 +98,7 @@ fn marks_redact_later_events_by_position() {
     assert!(change.matches(Some(Action::Create), &params));
     assert!(!change.matches(Some(Action::Update), &params));
     assert!(!change.matches(None, &json!({"new_state": {"ports": [81]}})));
-    change.redact(&mut params, &Known::default());
+    change.redact(&mut params, &KnownSecrets::default());
     assert_eq!(params["prior_state"], json!({"id": "old", "tags": {}}));
     assert_eq!(params["new_state"], json!({"id": "new", "tags": {"team": "web"}, "ports": [80, null]}));
     assert_eq!(params["redacted"]["new_state"], json!([r#"tags["later"]"#, r#"tags["pin"]"#, "ports[1]"]));
@@ -111,7 +111,7 @@ fn redacts_short_secrets_within_their_resource() {
         "diagnostics": [{"summary": "invalid pin 1"}],
         "redacted": {"new_state": []},
     });
-    replacement().changes[0].redact(&mut params, &Known::default());
+    replacement().changes[0].redact(&mut params, &KnownSecrets::default());
     assert_eq!(params["new_state"], json!({"result": ["(sensitive)", "10"]}));
     assert_eq!(params["diagnostics"][0]["summary"], "invalid pin (sensitive)");
     assert_eq!(params["redacted"]["new_state"], json!(["result[0]"]));

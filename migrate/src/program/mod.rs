@@ -13,7 +13,7 @@ use denobridge_sdk_gen::{PropertyPath, python_name};
 
 use crate::names::camel_case;
 
-pub(crate) use pcl::source as pcl_source;
+pub(crate) use pcl::render_program as pcl_source;
 
 /// The language of a project.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(crate) enum Language {
 
 impl Language {
     /// Accepts the name of a language or of a runtime.
-    pub fn named(name: &str) -> Self {
+    pub fn from_name(name: &str) -> Self {
         match name.to_lowercase().as_str() {
             "yaml" => Self::Yaml,
             "python" => Self::Python,
@@ -44,7 +44,7 @@ impl Language {
     /// The names and contents of a new project's files. The program is first, and the project file is last.
     pub fn files(&self, project: &str, program: &Program) -> Option<Vec<(&'static str, String)>> {
         let (mut files, runtime) = match self {
-            Self::Yaml => (vec![("Main.yaml", yaml::source(program))], " yaml"),
+            Self::Yaml => (vec![("Main.yaml", yaml::render_program(program))], " yaml"),
             Self::Python => (python::files(program), python::RUNTIME),
             Self::TypeScript => (typescript::files(project, program), " nodejs"),
             Self::Other(_) => return None,
@@ -128,8 +128,8 @@ impl Declaration {
         if self.token.starts_with(PROVIDER_PREFIX) {
             return "Provider".to_owned();
         }
-        let class = class_in(&self.token);
-        module_in(&self.token).map_or_else(|| class.to_owned(), |module| format!("{}.{class}", spell(module)))
+        let class = token_class(&self.token);
+        token_module(&self.token).map_or_else(|| class.to_owned(), |module| format!("{}.{class}", spell(module)))
     }
 
     /// The options, by their names in TypeScript.
@@ -145,13 +145,13 @@ impl Declaration {
 }
 
 /// The SDK module in a type token, unless it is the root module.
-pub(crate) fn module_in(token: &str) -> Option<&str> {
+pub(crate) fn token_module(token: &str) -> Option<&str> {
     let (_, module) = token.rsplit_once(':')?.0.split_once(':')?;
     module.split('/').next().filter(|module| *module != "index")
 }
 
 /// The last part of a type token.
-pub(crate) fn class_in(token: &str) -> &str {
+pub(crate) fn token_class(token: &str) -> &str {
     token.rsplit(':').next().unwrap_or(token)
 }
 

@@ -8,19 +8,20 @@ use super::{Access, Declaration, Expression, Kind, Output, Program};
 use crate::code::{self, Body, Part, quoted, traversal};
 use crate::package::Plugin;
 
-pub(crate) fn source(program: &Program, plugins: &[Plugin]) -> String {
+pub(crate) fn render_program(program: &Program, plugins: &[Plugin]) -> String {
     let mut source = Body::default();
     for plugin in plugins {
-        let mut body = strings([("baseProviderName", &plugin.name), ("baseProviderVersion", &plugin.version)]);
+        let mut body =
+            string_attributes([("baseProviderName", &plugin.name), ("baseProviderVersion", &plugin.version)]);
         if let Some(parameter) = &plugin.parameter {
             let fields =
                 [("name", &plugin.package), ("version", &plugin.package_version), ("value", &parameter.encode())];
-            body.block("parameterization", &[], &strings(fields));
+            body.block("parameterization", &[], &string_attributes(fields));
         }
         source.block("package", &[], &body);
     }
     for input in &program.inputs {
-        let mut body = strings([("__logicalName", &input.key)]);
+        let mut body = string_attributes([("__logicalName", &input.key)]);
         if input.is_secret {
             body.attribute("secret", &code::Expression::code(true));
         }
@@ -35,7 +36,7 @@ pub(crate) fn source(program: &Program, plugins: &[Plugin]) -> String {
     let mut text = source.into_text();
     for (heading, declaration) in program.sections() {
         let mut block = Body::default();
-        block.block("resource", &[&declaration.identifier, &declaration.token], &resource(declaration));
+        block.block("resource", &[&declaration.identifier, &declaration.token], &resource_body(declaration));
         text.extend(
             ["\n".to_owned()].into_iter().chain(heading.map(|it| format!("// {it}\n"))).chain([block.into_text()]),
         );
@@ -43,17 +44,17 @@ pub(crate) fn source(program: &Program, plugins: &[Plugin]) -> String {
     text
 }
 
-fn strings<const N: usize>(attributes: [(&str, &String); N]) -> Body {
+fn string_attributes<const N: usize>(attributes: [(&str, &String); N]) -> Body {
     let mut body = Body::default();
     attributes.into_iter().for_each(|(name, text)| body.attribute(name, &code::Expression::string(text)));
     body
 }
 
-fn resource(declaration: &Declaration) -> Body {
-    let (mut body, mut options) = (strings([("__logicalName", &declaration.name)]), Body::default());
-    declaration.properties.iter().for_each(|(name, value)| body.attribute(name, &expression(value)));
+fn resource_body(declaration: &Declaration) -> Body {
+    let (mut body, mut options) = (string_attributes([("__logicalName", &declaration.name)]), Body::default());
+    declaration.properties.iter().for_each(|(name, value)| body.attribute(name, &convert_expression(value)));
     for (name, value) in declaration.options().iter().filter(|(name, _)| name != "ignoreChanges") {
-        options.attribute(name, &expression(value));
+        options.attribute(name, &convert_expression(value));
     }
     options.references("ignoreChanges", declaration.ignore_changes.iter().map(property_traversal));
     if !options.is_empty() {
@@ -69,16 +70,16 @@ fn property_traversal(path: &PropertyPath) -> String {
     }))
 }
 
-fn expression(value: &Expression) -> code::Expression {
+fn convert_expression(value: &Expression) -> code::Expression {
     match value {
         Expression::Null => code::Expression::code("null"),
         Expression::Bool(flag) => code::Expression::code(flag),
         Expression::Number(value) => code::Expression::Code(number(*value)),
         Expression::String(text) => code::Expression::string(text),
-        Expression::List(items) => code::Expression::List(items.iter().map(expression).collect()),
-        Expression::Object(entries) | Expression::Map(entries) => {
-            code::Expression::Object(entries.iter().map(|(key, entry)| (key.clone(), expression(entry))).collect())
-        }
+        Expression::List(items) => code::Expression::List(items.iter().map(convert_expression).collect()),
+        Expression::Object(entries) | Expression::Map(entries) => code::Expression::Object(
+            entries.iter().map(|(key, entry)| (key.clone(), convert_expression(entry))).collect(),
+        ),
         Expression::Identifier(name) => code::Expression::code(name),
         Expression::Output(Output { resource, path, .. }) => {
             let step = |step: &Access| match step {
@@ -91,13 +92,15 @@ fn expression(value: &Expression) -> code::Expression {
         Expression::Template(parts) => {
             let parts = parts.iter().map(|part| match part {
                 Expression::String(text) => Part::Text(text),
-                other => Part::Code(expression(other).render(0)),
+                other => Part::Code(convert_expression(other).render(0)),
             });
             code::Expression::template(parts.collect())
         }
-        Expression::Digits(output) => expression(&Expression::Json(Box::new(Expression::Output(output.clone())))),
-        Expression::Json(value) => code::Expression::Call("toJSON", Box::new(expression(value))),
-        Expression::Base64(value) => code::Expression::Call("toBase64", Box::new(expression(value))),
-        Expression::Secret(value) => code::Expression::Call("secret", Box::new(expression(value))),
+        Expression::Digits(output) => {
+            convert_expression(&Expression::Json(Box::new(Expression::Output(output.clone()))))
+        }
+        Expression::Json(value) => code::Expression::Call("toJSON", Box::new(convert_expression(value))),
+        Expression::Base64(value) => code::Expression::Call("toBase64", Box::new(convert_expression(value))),
+        Expression::Secret(value) => code::Expression::Call("secret", Box::new(convert_expression(value))),
     }
 }

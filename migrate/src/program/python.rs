@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use denobridge_sdk_gen::python_name;
 
-use super::text::{bracketed, is_multiline, lines, number, string};
+use super::text::{format_bracketed, format_multiline, is_multiline, number, string};
 use super::{Access, Expression, Import, Kind, Output, Program};
 
 /// Without a virtual environment, Pulumi would install packages into the Python on PATH.
@@ -29,14 +29,14 @@ def base64encode(value: pulumi.Input[str]) -> pulumi.Output[str]:
 
 pub(super) fn files(program: &Program) -> Vec<(&'static str, String)> {
     vec![
-        ("__main__.py", source(program)),
+        ("__main__.py", render_program(program)),
         // Pulumi appends each SDK after it has generated it.
         ("requirements.txt", "pulumi>=3.0.0,<4.0.0\n".to_owned()),
         (".gitignore", "__pycache__/\nvenv/\n".to_owned()),
     ]
 }
 
-fn source(program: &Program) -> String {
+fn render_program(program: &Program) -> String {
     let mut body = String::new();
     if !program.inputs.is_empty() {
         body.push_str("\nconfig = pulumi.Config()\n");
@@ -56,10 +56,14 @@ fn source(program: &Program) -> String {
         let mut arguments = vec![string(&declaration.name)];
         arguments.extend(keyword_arguments(&declaration.properties));
         let options = keyword_arguments(&declaration.options());
-        arguments.extend((!options.is_empty()).then(|| bracketed("opts=pulumi.ResourceOptions(", options, ")")));
+        arguments.extend((!options.is_empty()).then(|| format_bracketed("opts=pulumi.ResourceOptions(", options, ")")));
         let (identifier, module) = (&declaration.identifier, &program.imports[declaration.package].identifier);
         let call = format!("{identifier} = {module}.{}(", declaration.class(python_name));
-        let call = if arguments.len() > 1 { lines(&call, &arguments, ")") } else { bracketed(&call, arguments, ")") };
+        let call = if arguments.len() > 1 {
+            format_multiline(&call, &arguments, ")")
+        } else {
+            format_bracketed(&call, arguments, ")")
+        };
         let _ = writeln!(body, "\n{call}");
     }
     if body.contains("jsonencode(") {
@@ -78,14 +82,14 @@ fn source(program: &Program) -> String {
 }
 
 fn keyword_arguments(properties: &[(String, Expression)]) -> Vec<String> {
-    properties.iter().map(|(name, value)| format!("{}={}", python_name(name), expression(value))).collect()
+    properties.iter().map(|(name, value)| format!("{}={}", python_name(name), render_expression(value))).collect()
 }
 
-fn expression(value: &Expression) -> String {
+fn render_expression(value: &Expression) -> String {
     let dictionary = |entries: &[(String, Expression)], rename: fn(&str) -> String| {
-        bracketed(
+        format_bracketed(
             "{",
-            entries.iter().map(|(key, entry)| format!("{}: {}", string(&rename(key)), expression(entry))),
+            entries.iter().map(|(key, entry)| format!("{}: {}", string(&rename(key)), render_expression(entry))),
             "}",
         )
     };
@@ -100,20 +104,22 @@ fn expression(value: &Expression) -> String {
             )
         }
         Expression::String(text) => string(text),
-        Expression::List(items) => bracketed("[", items.iter().map(expression), "]"),
+        Expression::List(items) => format_bracketed("[", items.iter().map(render_expression), "]"),
         Expression::Object(entries) => dictionary(entries, python_name),
         Expression::Map(entries) => dictionary(entries, str::to_owned),
         Expression::Identifier(name) => name.clone(),
-        Expression::Output(reference) => output(reference),
-        Expression::Template(parts) => bracketed("pulumi.Output.concat(", parts.iter().map(expression), ")"),
-        Expression::Digits(reference) => format!("{}.apply(lambda value: str(int(value)))", output(reference)),
-        Expression::Json(value) => format!("jsonencode({})", expression(value)),
-        Expression::Base64(value) => format!("base64encode({})", expression(value)),
-        Expression::Secret(value) => format!("pulumi.Output.secret({})", expression(value)),
+        Expression::Output(reference) => render_output(reference),
+        Expression::Template(parts) => {
+            format_bracketed("pulumi.Output.concat(", parts.iter().map(render_expression), ")")
+        }
+        Expression::Digits(reference) => format!("{}.apply(lambda value: str(int(value)))", render_output(reference)),
+        Expression::Json(value) => format!("jsonencode({})", render_expression(value)),
+        Expression::Base64(value) => format!("base64encode({})", render_expression(value)),
+        Expression::Secret(value) => format!("pulumi.Output.secret({})", render_expression(value)),
     }
 }
 
-fn output(Output { resource, path, .. }: &Output) -> String {
+fn render_output(Output { resource, path, .. }: &Output) -> String {
     /// An `Output` forwards only the attributes that it does not have itself.
     const MEMBERS: &str = "all apply concat format from_input future get is_known is_secret json_dumps json_loads \
                            recover resources secret unsecret";

@@ -12,7 +12,7 @@ pub(super) fn needs_escape(character: char) -> bool {
 }
 
 /// The content of a string literal between `quote`s, in the syntax that Python, TypeScript and YAML share.
-pub(super) fn escaped(text: &str, quote: char) -> String {
+pub(super) fn escape_string(text: &str, quote: char) -> String {
     let mut literal = String::new();
     for character in text.chars() {
         match character {
@@ -28,7 +28,7 @@ pub(super) fn escaped(text: &str, quote: char) -> String {
 /// A string literal for Python or TypeScript, with the quotes that need fewer escapes.
 pub(super) fn string(text: &str) -> String {
     let quote = if text.matches('"').count() > text.matches('\'').count() { '\'' } else { '"' };
-    format!("{quote}{}{quote}", escaped(text, quote))
+    format!("{quote}{}{quote}", escape_string(text, quote))
 }
 
 /// Whether a string reads better with one literal for each line.
@@ -41,16 +41,16 @@ pub(super) fn number(number: f64) -> String {
 }
 
 /// Items with one line each. No item may have a line break inside a literal.
-pub(super) fn lines(open: &str, items: &[String], close: &str) -> String {
+pub(super) fn format_multiline(open: &str, items: &[String], close: &str) -> String {
     let lines: String = items.iter().map(|item| format!("\n    {},", item.replace('\n', "\n    "))).collect();
     format!("{open}{lines}\n{close}")
 }
 
 /// Items on one line if they fit.
-pub(super) fn bracketed(open: &str, items: impl IntoIterator<Item = String>, close: &str) -> String {
+pub(super) fn format_bracketed(open: &str, items: impl IntoIterator<Item = String>, close: &str) -> String {
     let items: Vec<_> = items.into_iter().collect();
     match items.join(", ") {
         inline if inline.len() <= INLINE_WIDTH && !inline.contains('\n') => format!("{open}{inline}{close}"),
-        _ => lines(open.trim_end(), &items, close.trim_start()),
+        _ => format_multiline(open.trim_end(), &items, close.trim_start()),
     }
 }

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use serde_json::json;
 
-use super::text::{bracketed, escaped, is_multiline, lines, number, string};
+use super::text::{escape_string, format_bracketed, format_multiline, is_multiline, number, string};
 use super::{Access, Expression, Import, Kind, Output, Program};
 
 const JSONENCODE: &str = r#"
@@ -39,14 +39,14 @@ pub(super) fn files(project: &str, program: &Program) -> Vec<(&'static str, Stri
         "sourceMap": true,
     });
     vec![
-        ("index.ts", source(program)),
+        ("index.ts", render_program(program)),
         ("package.json", format!("{manifest:#}\n")),
         ("tsconfig.json", format!("{:#}\n", json!({"compilerOptions": options, "files": ["index.ts"]}))),
         (".gitignore", "/bin/\n/node_modules/\n".to_owned()),
     ]
 }
 
-fn source(program: &Program) -> String {
+fn render_program(program: &Program) -> String {
     let mut body = String::new();
     if !program.inputs.is_empty() {
         body.push_str("\nconst config = new pulumi.Config();\n");
@@ -65,10 +65,10 @@ fn source(program: &Program) -> String {
         body.extend(heading.map(|heading| format!("\n// {heading}\n")));
         let properties = match declaration.properties.as_slice() {
             [] => "{}".to_owned(),
-            properties => lines("{", &entries(properties), "}"),
+            properties => format_multiline("{", &render_entries(properties), "}"),
         };
         let options = Some(declaration.options()).filter(|options| !options.is_empty());
-        let options = options.map(|options| format!(", {}", object(&options))).unwrap_or_default();
+        let options = options.map(|options| format!(", {}", render_object(&options))).unwrap_or_default();
         let (identifier, module) = (&declaration.identifier, &program.imports[declaration.package].identifier);
         let (class, name) = (declaration.class(str::to_owned), string(&declaration.name));
         let _ = writeln!(body, "\nconst {identifier} = new {module}.{class}({name}, {properties}{options});");
@@ -92,54 +92,54 @@ fn is_identifier(text: &str) -> bool {
         && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
 }
 
-fn entries(entries: &[(String, Expression)]) -> Vec<String> {
+fn render_entries(entries: &[(String, Expression)]) -> Vec<String> {
     let entry = |(key, value): &(String, Expression)| match key.as_str() {
         // Unless it is computed, this key sets the prototype.
-        "__proto__" => format!("[{}]: {}", string(key), expression(value)),
-        _ if is_identifier(key) => format!("{key}: {}", expression(value)),
-        _ => format!("{}: {}", string(key), expression(value)),
+        "__proto__" => format!("[{}]: {}", string(key), render_expression(value)),
+        _ if is_identifier(key) => format!("{key}: {}", render_expression(value)),
+        _ => format!("{}: {}", string(key), render_expression(value)),
     };
     entries.iter().map(entry).collect()
 }
 
-fn object(fields: &[(String, Expression)]) -> String {
-    if fields.is_empty() { "{}".to_owned() } else { bracketed("{ ", entries(fields), " }") }
+fn render_object(fields: &[(String, Expression)]) -> String {
+    if fields.is_empty() { "{}".to_owned() } else { format_bracketed("{ ", render_entries(fields), " }") }
 }
 
-fn expression(value: &Expression) -> String {
+fn render_expression(value: &Expression) -> String {
     match value {
         // The SDK's types have no null elements.
         Expression::Null => "null as any".to_owned(),
         Expression::Bool(flag) => flag.to_string(),
         Expression::Number(value) => number(*value),
         Expression::String(text) if is_multiline(text) => {
-            lines("[", &text.split('\n').map(string).collect::<Vec<_>>(), "].join(\"\\n\")")
+            format_multiline("[", &text.split('\n').map(string).collect::<Vec<_>>(), "].join(\"\\n\")")
         }
         Expression::String(text) => string(text),
-        Expression::List(items) => bracketed("[", items.iter().map(expression), "]"),
-        Expression::Object(fields) | Expression::Map(fields) => object(fields),
+        Expression::List(items) => format_bracketed("[", items.iter().map(render_expression), "]"),
+        Expression::Object(fields) | Expression::Map(fields) => render_object(fields),
         Expression::Identifier(name) => name.clone(),
-        Expression::Output(reference) => output(reference),
+        Expression::Output(reference) => render_output(reference),
         Expression::Template(parts)
             if parts.iter().any(|it| matches!(it, Expression::String(it) if is_multiline(it))) =>
         {
-            bracketed("pulumi.concat(", parts.iter().map(expression), ")")
+            format_bracketed("pulumi.concat(", parts.iter().map(render_expression), ")")
         }
         Expression::Template(parts) => {
             let part = |part: &Expression| match part {
-                Expression::String(text) => escaped(text, '`').replace("${", "\\${"),
-                other => format!("${{{}}}", expression(other)),
+                Expression::String(text) => escape_string(text, '`').replace("${", "\\${"),
+                other => format!("${{{}}}", render_expression(other)),
             };
             format!("pulumi.interpolate`{}`", parts.iter().map(part).collect::<String>())
         }
-        Expression::Json(value) => format!("jsonencode({})", expression(value)),
-        Expression::Digits(reference) => format!("{}.apply(String)", output(reference)),
-        Expression::Base64(value) => format!("base64encode({})", expression(value)),
-        Expression::Secret(value) => format!("pulumi.secret({})", expression(value)),
+        Expression::Json(value) => format!("jsonencode({})", render_expression(value)),
+        Expression::Digits(reference) => format!("{}.apply(String)", render_output(reference)),
+        Expression::Base64(value) => format!("base64encode({})", render_expression(value)),
+        Expression::Secret(value) => format!("pulumi.secret({})", render_expression(value)),
     }
 }
 
-fn output(Output { resource, path, is_optional }: &Output) -> String {
+fn render_output(Output { resource, path, is_optional }: &Output) -> String {
     let step = |step: &Access| match step {
         Access::Property(name) if is_identifier(name) => format!(".{name}"),
         Access::Property(key) | Access::Key(key) => format!("[{}]", string(key)),

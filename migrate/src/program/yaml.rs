@@ -2,13 +2,13 @@
 
 use std::fmt::Write as _;
 
-use super::text::{escaped, needs_escape, number};
+use super::text::{escape_string, needs_escape, number};
 use super::{Access, Expression, Input, Kind, Output, Program};
 
 /// The longest key that YAML allows before a colon.
-const LONGEST_KEY: usize = 1000;
+const MAX_KEY_LENGTH: usize = 1000;
 
-pub(super) fn source(program: &Program) -> String {
+pub(super) fn render_program(program: &Program) -> String {
     let mut text = String::new();
     // The runtime converts a string that looks like a number or like JSON, unless it is declared under another name.
     let declared: Vec<_> =
@@ -18,7 +18,7 @@ pub(super) fn source(program: &Program) -> String {
         structured.map(|input| (input.identifier.clone(), Expression::Identifier(input.key.clone()))).collect();
     for (section, entries) in [("config", declared), ("variables", structured)] {
         if !entries.is_empty() {
-            let _ = writeln!(text, "{}\n", entry(section, &Expression::Map(entries)));
+            let _ = writeln!(text, "{}\n", render_entry(section, &Expression::Map(entries)));
         }
     }
     text.push_str("resources:");
@@ -31,7 +31,7 @@ pub(super) fn source(program: &Program) -> String {
         for (name, entries) in [("properties", declaration.properties.clone()), ("options", declaration.options())] {
             fields.extend((!entries.is_empty()).then_some((name, Expression::Map(entries))));
         }
-        let _ = writeln!(text, "\n  {}", indented(&entry(&declaration.identifier, &map(fields))));
+        let _ = writeln!(text, "\n  {}", indent_continuation(&render_entry(&declaration.identifier, &map(fields))));
     }
     text
 }
@@ -54,19 +54,19 @@ fn map(fields: Vec<(&str, Expression)>) -> Expression {
 }
 
 /// Indents each line but the first.
-fn indented(text: &str) -> String {
+fn indent_continuation(text: &str) -> String {
     let line = |(position, line): (usize, &str)| {
         if position == 0 || line.is_empty() { line.into() } else { format!("  {line}") }
     };
     text.split('\n').enumerate().map(line).collect::<Vec<String>>().join("\n")
 }
 
-fn entry(key: &str, value: &Expression) -> String {
-    let key = scalar(&literal(key));
-    let key = if key.len() > LONGEST_KEY { format!("? {key}\n") } else { key };
-    match node(value) {
+fn render_entry(key: &str, value: &Expression) -> String {
+    let key = scalar(&escape_literal(key));
+    let key = if key.len() > MAX_KEY_LENGTH { format!("? {key}\n") } else { key };
+    match render_node(value) {
         Node::Scalar(text) => format!("{key}: {text}"),
-        Node::Collection(text) => format!("{key}:\n  {}", indented(&text)),
+        Node::Collection(text) => format!("{key}:\n  {}", indent_continuation(&text)),
     }
 }
 
@@ -76,7 +76,7 @@ enum Node {
     Collection(String),
 }
 
-fn node(value: &Expression) -> Node {
+fn render_node(value: &Expression) -> Node {
     Node::Scalar(match value {
         Expression::Null => "null".to_owned(),
         Expression::Bool(flag) => flag.to_string(),
@@ -84,39 +84,39 @@ fn node(value: &Expression) -> Node {
         Expression::List(items) if items.is_empty() => "[]".to_owned(),
         Expression::Object(entries) | Expression::Map(entries) if entries.is_empty() => "{}".to_owned(),
         Expression::List(items) => {
-            let item = |item| match node(item) {
+            let item = |item| match render_node(item) {
                 Node::Scalar(text) => format!("- {text}"),
-                Node::Collection(text) => format!("- {}", indented(&text)),
+                Node::Collection(text) => format!("- {}", indent_continuation(&text)),
             };
             return Node::Collection(items.iter().map(item).collect::<Vec<_>>().join("\n"));
         }
         Expression::Object(entries) | Expression::Map(entries) => {
             return Node::Collection(
-                entries.iter().map(|(key, value)| entry(key, value)).collect::<Vec<_>>().join("\n"),
+                entries.iter().map(|(key, value)| render_entry(key, value)).collect::<Vec<_>>().join("\n"),
             );
         }
         Expression::Digits(output) => {
-            return Node::Collection(entry("fn::toJSON", &Expression::Output(output.clone())));
+            return Node::Collection(render_entry("fn::toJSON", &Expression::Output(output.clone())));
         }
-        Expression::Json(value) => return Node::Collection(entry("fn::toJSON", value)),
-        Expression::Base64(value) => return Node::Collection(entry("fn::toBase64", value)),
-        Expression::Secret(value) => return Node::Collection(entry("fn::secret", value)),
+        Expression::Json(value) => return Node::Collection(render_entry("fn::toJSON", value)),
+        Expression::Base64(value) => return Node::Collection(render_entry("fn::toBase64", value)),
+        Expression::Secret(value) => return Node::Collection(render_entry("fn::secret", value)),
         text => {
-            let text = interpolated(text);
+            let text = render_interpolation(text);
             block_scalar(&text).unwrap_or_else(|| scalar(&text))
         }
     })
 }
 
 /// The runtime reads `$$` as `$`, and `${` as the start of a reference.
-fn literal(text: &str) -> String {
+fn escape_literal(text: &str) -> String {
     let is_ambiguous = text.contains("$$") || text.contains("${");
     if is_ambiguous { text.replace('$', "$$") } else { text.to_owned() }
 }
 
-fn interpolated(value: &Expression) -> String {
+fn render_interpolation(value: &Expression) -> String {
     match value {
-        Expression::String(text) => literal(text),
+        Expression::String(text) => escape_literal(text),
         Expression::Identifier(name) => format!("${{{name}}}"),
         Expression::Output(Output { resource, path, .. }) | Expression::Digits(Output { resource, path, .. }) => {
             let step = |step: &Access| match step {
@@ -129,7 +129,7 @@ fn interpolated(value: &Expression) -> String {
         Expression::Template(parts) => {
             let part = |part: &Expression| match part {
                 Expression::String(text) => text.replace('$', "$$"),
-                other => interpolated(other),
+                other => render_interpolation(other),
             };
             parts.iter().map(part).collect()
         }
@@ -143,7 +143,7 @@ fn block_scalar(text: &str) -> Option<String> {
     let is_safe = content.contains('\n')
         && content.trim() == content
         && content.split('\n').all(|line| !line.contains(needs_escape) && !line.ends_with(' '));
-    is_safe.then(|| indented(&format!("{header}\n{content}")))
+    is_safe.then(|| indent_continuation(&format!("{header}\n{content}")))
 }
 
 /// A string on one line. It has quotes unless every version of YAML reads it as a string.
@@ -157,7 +157,7 @@ pub(super) fn scalar(text: &str) -> String {
     match text {
         _ if is_plain => text.to_owned(),
         _ if text.contains(['"', '\\']) && !text.contains(needs_escape) => format!("'{}'", text.replace('\'', "''")),
-        _ => format!("\"{}\"", escaped(text, '"')),
+        _ => format!("\"{}\"", escape_string(text, '"')),
     }
 }
 
@@ -173,7 +173,7 @@ mod tests {
         for text in pieces.iter().flat_map(|a| pieces.iter().flat_map(move |b| pieces.map(|c| format!("{a}{b}{c}")))) {
             let string = || Expression::String(text.clone());
             let value = Expression::List(vec![Expression::Map(vec![(text.clone(), string())]), string()]);
-            let parsed: serde_json::Value = serde_yaml_ng::from_str(&(entry("a", &value) + "\n")).unwrap();
+            let parsed: serde_json::Value = serde_yaml_ng::from_str(&(render_entry("a", &value) + "\n")).unwrap();
             assert_eq!(parsed, serde_json::json!({"a": [{&text: text}, text]}));
         }
     }

@@ -11,7 +11,7 @@ use crate::{Error, Result};
 pub(crate) const STACK_TYPE: &str = "pulumi:pulumi:Stack";
 
 /// The text that stands for a secret in a preview.
-pub(crate) const MASKED: &str = "[secret]";
+pub(crate) const MASKED_SECRET: &str = "[secret]";
 
 /// A stack's state.
 #[derive(Clone)]
@@ -107,7 +107,7 @@ impl Deployment {
 
 impl Entry {
     pub fn name(&self) -> &str {
-        name_in(&self.urn)
+        urn_name(&self.urn)
     }
 
     /// The value of `provider` in the resources that this provider manages.
@@ -126,7 +126,7 @@ impl Entry {
 }
 
 /// The name in `urn:pulumi:STACK::PROJECT::TYPES::NAME`. A name is returned unchanged.
-pub(crate) fn name_in(urn: &str) -> &str {
+pub(crate) fn urn_name(urn: &str) -> &str {
     urn.strip_prefix("urn:pulumi:").and_then(|rest| rest.splitn(4, "::").nth(3)).unwrap_or(urn)
 }
 

@@ -11,10 +11,10 @@ use denobridge_process::shell::Shell;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use self::deployment::{Deployment, Entry, STACK_TYPE, name_in};
+use self::deployment::{Deployment, Entry, STACK_TYPE, urn_name};
 use crate::command::Command;
 use crate::rehearsal::Change;
-use crate::work_folder::changed_meanwhile;
+use crate::work_folder::concurrent_change_error;
 use crate::{Error, Options, Result};
 
 /// The stack to use if none is specified or selected.
@@ -67,7 +67,7 @@ impl Step {
         (is_change && token != STACK_TYPE).then(|| Change {
             action: self.op.clone(),
             id: self.urn.clone(),
-            title: format!("{token} {}", name_in(&self.urn)),
+            title: format!("{token} {}", urn_name(&self.urn)),
             properties: self.diff_reasons.clone(),
             after: self.new_state.as_ref().map(|entry| entry.inputs.clone()).into(),
             unknown: Vec::new(),
@@ -93,7 +93,7 @@ impl<'a> Stack<'a> {
     /// A command for the user to run.
     pub fn command_line<'w>(&self, words: impl IntoIterator<Item = &'w str>) -> String {
         let (shell, folder) = (Shell::current(), self.folder.to_string_lossy());
-        format!("{} {}", shell.command(["pulumi", "-C", &folder, "-s", &self.name]), shell.command(words))
+        format!("{} {}", shell.format_command(["pulumi", "-C", &folder, "-s", &self.name]), shell.format_command(words))
     }
 
     /// The name in URNs.
@@ -126,7 +126,8 @@ impl<'a> Stack<'a> {
     pub async fn with_secrets_provider(&self, mut deployment: Deployment) -> Result<Deployment> {
         if !deployment.has_secrets_provider() && deployment.resources.is_empty() {
             self.command("refresh").arguments(["--yes", "--skip-preview"]).run().await?;
-            deployment = self.export().await?.filter(|it| it.resources.is_empty()).ok_or_else(changed_meanwhile)?;
+            deployment =
+                self.export().await?.filter(|it| it.resources.is_empty()).ok_or_else(concurrent_change_error)?;
         }
         if deployment.has_secrets_provider() {
             return Ok(deployment);

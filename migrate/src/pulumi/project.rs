@@ -48,7 +48,7 @@ impl Project {
         self.runtime() == "python" && options["virtualenv"].is_null() && !manages_environment
     }
 
-    pub fn lists(&self, package: &str) -> bool {
+    pub fn has_package(&self, package: &str) -> bool {
         self.packages.contains_key(package)
     }
 

@@ -25,14 +25,14 @@ const ORGANIZATION: &str = "organization";
 /// Pulumi's number of iterations for deriving a key from a passphrase.
 const ITERATIONS: NonZeroU32 = NonZeroU32::new(1_000_000).unwrap();
 
-pub(crate) struct Scratch {
+pub(crate) struct ScratchBackend {
     folder: TempDir,
     passphrase: String,
     salt: [u8; 8],
     key: LessSafeKey,
 }
 
-impl Scratch {
+impl ScratchBackend {
     pub fn new() -> Result<Self> {
         let (passphrase, salt, mut key) = (random_uuid(), rand::random::<[u8; 8]>(), [0; 32]);
         ring::pbkdf2::derive(ring::pbkdf2::PBKDF2_HMAC_SHA256, ITERATIONS, &salt, passphrase.as_bytes(), &mut key);
@@ -86,7 +86,7 @@ impl Scratch {
     }
 
     /// Copies the stack that a `StackReference` in `project` names, unless it belongs to an organization in Pulumi Cloud.
-    pub async fn add_referenced(&self, from: &Stack<'_>, project: &str, name: &str) -> Result<()> {
+    pub async fn add_referenced_stack(&self, from: &Stack<'_>, project: &str, name: &str) -> Result<()> {
         let (project, stack) = match name.split('/').collect::<Vec<_>>()[..] {
             [stack] | [ORGANIZATION, stack] => (project, stack),
             [ORGANIZATION, project, stack] => (project, stack),

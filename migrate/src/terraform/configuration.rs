@@ -8,7 +8,7 @@ use hcl_edit::expr::Expression;
 use serde_json::{Map, Value as Json, json};
 
 use super::state::{ProviderBlock, provider_type};
-use super::syntax::{argument_names, argument_source, blocks, dynamic_blocks, labeled, parse_file};
+use super::syntax::{argument_names, argument_source, blocks, dynamic_blocks, labeled_entries, parse_file};
 use super::{Flavor, data_folder};
 use crate::Result;
 use crate::address::{Address, Key, Module};
@@ -89,9 +89,9 @@ impl Configuration {
         let mut pending = vec![(Module::default(), folder.to_owned())];
         while let Some((module, folder)) = pending.pop() {
             let files = ModuleFiles::read(&folder, flavor)?;
-            for (name, call) in files.named("module").filter(|_| module.0.len() < MAX_MODULE_DEPTH) {
+            for (name, call) in files.labeled_blocks("module").filter(|_| module.0.len() < MAX_MODULE_DEPTH) {
                 let mut child = module.clone();
-                child.0.push(crate::address::Step::plain(name));
+                child.0.push(crate::address::Step::without_key(name));
                 let key = child.0.iter().map(|step| step.name.as_str()).collect::<Vec<_>>().join(".");
                 let local = call.body["source"].as_str().filter(|it| it.starts_with("./") || it.starts_with("../"));
                 let location = local.map(|path| folder.join(path)).or_else(|| installed.get(&key).cloned());
@@ -157,7 +157,12 @@ impl Configuration {
 
     /// The names of the root module's variables.
     pub fn variables(&self) -> HashSet<String> {
-        self.modules.iter().take(1).flat_map(|(_, root)| root.named("var")).map(|(name, _)| name.to_owned()).collect()
+        self.modules
+            .iter()
+            .take(1)
+            .flat_map(|(_, root)| root.labeled_blocks("var"))
+            .map(|(name, _)| name.to_owned())
+            .collect()
     }
 
     /// Whether the root module has a `required_providers` block. A module can only have one.
@@ -186,21 +191,22 @@ impl ModuleFiles {
             let file = parse_file(&path)?;
             let mut add = |name: String, body| module.blocks.entry(name).or_default().merge(body);
             for (kind, prefix) in [("resource", ""), ("data", "data.")] {
-                for (type_name, named) in labeled(&file[kind]) {
-                    labeled(named).for_each(|(name, body)| add(format!("{prefix}{type_name}.{name}"), body));
+                for (type_name, named) in labeled_entries(&file[kind]) {
+                    labeled_entries(named).for_each(|(name, body)| add(format!("{prefix}{type_name}.{name}"), body));
                 }
             }
             for (kind, prefix) in [("module", "module"), ("variable", "var"), ("output", "output")] {
-                labeled(&file[kind]).for_each(|(name, body)| add(format!("{prefix}.{name}"), body));
+                labeled_entries(&file[kind]).for_each(|(name, body)| add(format!("{prefix}.{name}"), body));
             }
             blocks(&file["locals"]).for_each(|body| add("local".to_owned(), body));
-            for (name, body) in labeled(&file["provider"]).flat_map(|(name, all)| blocks(all).map(move |it| (name, it)))
+            for (name, body) in
+                labeled_entries(&file["provider"]).flat_map(|(name, all)| blocks(all).map(move |it| (name, it)))
             {
                 let key = body["alias"].as_str().map_or_else(|| name.clone(), |alias| format!("{name}.{alias}"));
                 merge(module.providers.entry(key).or_insert(Json::Null), body);
             }
             for required in blocks(&file["terraform"]).filter_map(|settings| settings.get("required_providers")) {
-                let entries = labeled(required).map(|(name, entry)| (name.clone(), entry.clone()));
+                let entries = labeled_entries(required).map(|(name, entry)| (name.clone(), entry.clone()));
                 module.required_providers.get_or_insert_default().extend(entries);
             }
             module.has_encryption |= blocks(&file["terraform"]).any(|settings| settings.get("encryption").is_some());
@@ -208,7 +214,7 @@ impl ModuleFiles {
         Ok(module)
     }
 
-    fn named(&self, kind: &str) -> impl Iterator<Item = (&str, &Block)> {
+    fn labeled_blocks(&self, kind: &str) -> impl Iterator<Item = (&str, &Block)> {
         self.blocks.iter().filter_map(move |(name, block)| Some((name.strip_prefix(kind)?.strip_prefix('.')?, block)))
     }
 
@@ -232,14 +238,14 @@ fn merge(target: &mut Json, body: &Json) {
         merged.retain(|name, _| name == "lifecycle" || !replaced.contains(&name));
         generators.retain(|(name, _)| !replaced.contains(name));
         generators.extend(dynamic_blocks(body));
-        for (name, value) in labeled(body) {
+        for (name, value) in labeled_entries(body) {
             let slot = merged.entry(name).or_insert(Json::Null);
             if name == "lifecycle" && !slot.is_null() {
                 // Its arguments are replaced one by one. An empty list replaces nothing, and no list replaces `all`.
-                let ignores_all = labeled(slot).any(|(name, it)| name == "ignore_changes" && it.is_string());
+                let ignores_all = labeled_entries(slot).any(|(name, it)| name == "ignore_changes" && it.is_string());
                 let replaces =
                     |(name, it): &(&String, &Json)| **it != json!([]) && !(ignores_all && *name == "ignore_changes");
-                let all = labeled(slot).chain(labeled(value).filter(replaces));
+                let all = labeled_entries(slot).chain(labeled_entries(value).filter(replaces));
                 *slot = all.map(|(name, value)| (name.clone(), value.clone())).collect();
             } else {
                 slot.clone_from(value);
@@ -302,7 +308,8 @@ mod tests {
         for files in
             [&[("a.tf", native)][..], &[("a.tf.json", json)], &[("a_override.tf", native), ("z.tf", overridden)]]
         {
-            let lifecycle = Lifecycle::of(read(files, Flavor::Terraform).unwrap().resource(&address("t.a")).unwrap());
+            let lifecycle =
+                Lifecycle::from_resource(read(files, Flavor::Terraform).unwrap().resource(&address("t.a")).unwrap());
             let paths: Vec<_> = lifecycle.ignore_changes.iter().map(crate::code::traversal).collect();
             assert_eq!(paths, [r#"tags["a.b"]"#, "rule[0].x"]);
         }
@@ -314,7 +321,7 @@ mod tests {
             ["all", "[a]"].map(|it| format!("resource t a {{\n lifecycle {{ ignore_changes = {it} }}\n}}"));
         for (base, changes) in [(&all, &list), (&list, &all)] {
             let configuration = read(&[("main.tf", base), ("override.tf", changes)], Flavor::Terraform).unwrap();
-            assert!(Lifecycle::of(configuration.resource(&address("t.a")).unwrap()).ignores_all, "{base}");
+            assert!(Lifecycle::from_resource(configuration.resource(&address("t.a")).unwrap()).ignores_all, "{base}");
         }
     }
 
@@ -327,7 +334,7 @@ mod tests {
         let changes = format!("resource t a {{\n{lifecycle}a {{}}\n{}}}", generator("c"));
         let configuration = read(&[("main.tf", &base), ("override.tf", &changes)], Flavor::Terraform).unwrap();
         let body = configuration.resource(&address("t.a")).unwrap();
-        let lifecycle = Lifecycle::of(body);
+        let lifecycle = Lifecycle::from_resource(body);
         assert!(lifecycle.prevent_destroy && lifecycle.retains && lifecycle.ignore_changes.len() == 1);
         assert_eq!(dynamic_blocks(body).map(|(name, _)| name).collect::<Vec<_>>(), ["b", "c"]);
         assert_eq!((body.get("a"), body.get("c")), (Some(&json!([{}])), None));

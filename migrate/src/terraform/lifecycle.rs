@@ -3,7 +3,7 @@
 use denobridge_core::cty::Path;
 use serde_json::Value as Json;
 
-use super::syntax::{labeled, without_interpolation};
+use super::syntax::{labeled_entries, strip_interpolation};
 use crate::address::parse_path;
 
 #[derive(Default)]
@@ -21,11 +21,11 @@ pub(crate) struct Lifecycle {
 }
 
 impl Lifecycle {
-    pub fn of(resource: &Json) -> Self {
+    pub fn from_resource(resource: &Json) -> Self {
         let mut lifecycle = Self::default();
-        for (name, value) in labeled(&resource["lifecycle"]) {
+        for (name, value) in labeled_entries(&resource["lifecycle"]) {
             let mut flag = |safe: bool| {
-                let written = value.as_bool().or_else(|| without_interpolation(value.as_str()?).parse().ok());
+                let written = value.as_bool().or_else(|| strip_interpolation(value.as_str()?).parse().ok());
                 lifecycle.assumed.extend(written.is_none().then(|| format!("{name} = {safe}")));
                 written.unwrap_or(safe)
             };
@@ -33,11 +33,11 @@ impl Lifecycle {
                 ("prevent_destroy", _) => lifecycle.prevent_destroy = flag(true),
                 ("create_before_destroy", _) => lifecycle.create_before_destroy = flag(true),
                 ("destroy", _) => lifecycle.retains = !flag(false),
-                ("ignore_changes", Json::String(all)) if without_interpolation(all) == "all" => {
+                ("ignore_changes", Json::String(all)) if strip_interpolation(all) == "all" => {
                     lifecycle.ignores_all = true;
                 }
                 ("ignore_changes", Json::Array(paths)) => {
-                    let paths = paths.iter().filter_map(Json::as_str).map(without_interpolation);
+                    let paths = paths.iter().filter_map(Json::as_str).map(strip_interpolation);
                     lifecycle.ignores_all = paths.clone().any(|path| path == "*");
                     lifecycle.ignore_changes.extend(paths.filter_map(parse_path));
                 }

@@ -87,7 +87,7 @@ impl<'a> Workspace<'a> {
         let (shell, name, folder) = (Shell::current(), self.name().await?, format!("-chdir={}", self.folder.display()));
         let flags: Vec<_> = self.early_variable_flags().collect();
         let start = [self.flavor.program(), &folder, "state", "rm"].into_iter().chain(flags.iter().map(String::as_str));
-        let command = |address: &String| shell.command(start.clone().chain([address.as_str()]));
+        let command = |address: &String| shell.format_command(start.clone().chain([address.as_str()]));
         Ok(addresses.iter().map(|address| shell.with_variable("TF_WORKSPACE", &name, &command(address))).collect())
     }
 

@@ -18,7 +18,7 @@ use crate::{Error, Result};
 /// The name of a local state, and of the backend record in the data folder.
 const STATE_FILE: &str = "terraform.tfstate";
 
-pub(crate) struct Scratch<'a> {
+pub(crate) struct ScratchBackend<'a> {
     workspace: &'a Workspace<'a>,
     /// The name of the selected workspace.
     name: String,
@@ -27,7 +27,7 @@ pub(crate) struct Scratch<'a> {
     pub state: PathBuf,
 }
 
-impl<'a> Scratch<'a> {
+impl<'a> ScratchBackend<'a> {
     /// Stores `state`, which OpenTofu encrypts if the configuration `has_encryption`.
     pub async fn new(workspace: &'a Workspace<'a>, state: &str, has_encryption: bool) -> Result<Self> {
         let (name, folder) = (workspace.name().await?, scratch_folder()?);

@@ -15,21 +15,21 @@ use crate::code::traversal;
 
 /// A Pulumi input with the original `sensitive_attributes`, if the secret inputs imply others. Pulumi hides the input,
 /// and the next update drops it.
-const RECORD: &str = "__sensitive_attributes";
+const SENSITIVE_PATHS_INPUT: &str = "__sensitive_attributes";
 
-/// The input that lets [`recorded`] restore `original`, unless it equals `implied`.
-pub(crate) fn record(original: &[Json], implied: &[Path]) -> Option<(String, PropertyValue)> {
+/// The input that lets [`decode_sensitive_paths`] restore `original`, unless it equals `implied`.
+pub(crate) fn encode_sensitive_paths(original: &[Json], implied: &[Path]) -> Option<(String, PropertyValue)> {
     let is_implied = original.len() == implied.len() && implied.iter().all(|path| original.contains(&to_json(path)));
-    (!is_implied).then(|| (RECORD.to_owned(), PropertyValue::String(json!(original).to_string())))
+    (!is_implied).then(|| (SENSITIVE_PATHS_INPUT.to_owned(), PropertyValue::String(json!(original).to_string())))
 }
 
 /// The original `sensitive_attributes` of a resource that has not been updated since it left Terraform.
-pub(crate) fn recorded(inputs: &Map<String, Json>) -> Option<Vec<Json>> {
-    serde_json::from_str(inputs.get(RECORD)?.as_str()?).ok()
+pub(crate) fn decode_sensitive_paths(inputs: &Map<String, Json>) -> Option<Vec<Json>> {
+    serde_json::from_str(inputs.get(SENSITIVE_PATHS_INPUT)?.as_str()?).ok()
 }
 
 /// The marked attributes of an instance whose provider is not loaded.
-pub(crate) fn without_schema(instance: &Instance) -> Value {
+pub(crate) fn mark_without_schema(instance: &Instance) -> Value {
     let value = instance.attributes.as_ref().and_then(|it| from_json(it, &implied_type(it)).ok());
     mark(value.unwrap_or_else(|| Value::tuple([])), &instance.sensitive_attributes)
 }
@@ -91,40 +91,46 @@ fn mark_path(value: &Value, steps: &[Json]) -> Value {
 pub(crate) fn sensitive_paths(block: &Block, state: &Value, config: &Value) -> Vec<Path> {
     let mut found = Vec::new();
     for value in [&state.clone().without_marks_deep(), config] {
-        in_object(&block.attributes, &block.blocks, value, &Path::root(), &mut found);
+        collect_object_paths(&block.attributes, &block.blocks, value, &Path::root(), &mut found);
     }
     found.sort_by_cached_key(traversal);
     found.dedup();
     found
 }
 
-fn in_object(attributes: &[Attribute], blocks: &[NestedBlock], object: &Value, path: &Path, found: &mut Vec<Path>) {
+fn collect_object_paths(
+    attributes: &[Attribute],
+    blocks: &[NestedBlock],
+    object: &Value,
+    path: &Path,
+    found: &mut Vec<Path>,
+) {
     for attribute in attributes {
         let Some(value) = object.attribute(&attribute.name) else { continue };
-        let (value, path) = (inheriting(value, object), path.clone().attribute(Arc::clone(&attribute.name)));
+        let (value, path) = (inherit_marks(value, object), path.clone().attribute(Arc::clone(&attribute.name)));
         match &attribute.ty {
             _ if attribute.sensitive => found.push(path),
             _ if attribute.write_only => {}
             AttributeType::Nested(nested) if value.marks().is_empty() => {
-                in_nested(nested.nesting, &nested.attributes, &[], &value, &path, found);
+                collect_nested_paths(nested.nesting, &nested.attributes, &[], &value, &path, found);
             }
-            _ => in_value(&value, path, found),
+            _ => collect_value_paths(&value, path, found),
         }
     }
     for nested in blocks {
         let Some(value) = object.attribute(&nested.name) else { continue };
         let (Block { attributes, blocks, .. }, path) =
             (&nested.block, path.clone().attribute(Arc::clone(&nested.name)));
-        in_nested(nested.nesting, attributes, blocks, &inheriting(value, object), &path, found);
+        collect_nested_paths(nested.nesting, attributes, blocks, &inherit_marks(value, object), &path, found);
     }
 }
 
 /// A block cannot be sensitive as a whole, so its marks apply to the attributes that it sets.
-pub(crate) fn inheriting(part: &Value, block: &Value) -> Value {
+pub(crate) fn inherit_marks(part: &Value, block: &Value) -> Value {
     if part.is_null() { part.clone() } else { part.clone().with_marks(block.marks()) }
 }
 
-fn in_nested(
+fn collect_nested_paths(
     nesting: Nesting,
     attributes: &[Attribute],
     blocks: &[NestedBlock],
@@ -133,17 +139,17 @@ fn in_nested(
     found: &mut Vec<Path>,
 ) {
     if matches!(nesting, Nesting::Single | Nesting::Group) {
-        return in_object(attributes, blocks, value, path, found);
+        return collect_object_paths(attributes, blocks, value, path, found);
     }
     let mut inside = Vec::new();
     for (step, element) in elements(value) {
-        in_object(attributes, blocks, &inheriting(element, value), &path.clone().then(step), &mut inside);
+        collect_object_paths(attributes, blocks, &inherit_marks(element, value), &path.clone().then(step), &mut inside);
     }
     // The elements of a set have no paths.
     found.extend(if nesting == Nesting::Set && !inside.is_empty() { vec![path.clone()] } else { inside });
 }
 
-fn in_value(value: &Value, path: Path, found: &mut Vec<Path>) {
+fn collect_value_paths(value: &Value, path: Path, found: &mut Vec<Path>) {
     if is_sensitive(value) {
         return found.push(path);
     }
@@ -152,7 +158,7 @@ fn in_value(value: &Value, path: Path, found: &mut Vec<Path>) {
             (ValueKind::Object(_), PathStep::Key(name)) => PathStep::Attribute(name),
             (_, step) => step,
         };
-        in_value(element, path.clone().then(step), found);
+        collect_value_paths(element, path.clone().then(step), found);
     }
 }
 
@@ -194,7 +200,7 @@ mod tests {
         let path = |name| Path::root().attribute(name);
         let paths = [path("list").index(1), path("map").key("k"), path("set").index(0), path("removed")];
         let mut found = Vec::new();
-        in_value(&mark(value, &paths.each_ref().map(to_json)), Path::root(), &mut found);
+        collect_value_paths(&mark(value, &paths.each_ref().map(to_json)), Path::root(), &mut found);
         assert_eq!(found, [path("list").index(1), path("map").key("k"), path("set")]);
     }
 }

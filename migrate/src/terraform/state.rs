@@ -5,7 +5,7 @@ use std::fmt::{self, Display};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use denobridge_pulumi::state::{Kept, KeptIdentity};
+use denobridge_pulumi::state::{StateMetadata, StoredIdentity};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
@@ -100,7 +100,7 @@ impl State {
     }
 
     /// The JSON text of this state without some instances.
-    pub fn without(&self, removed: &HashSet<Address>) -> Result<String> {
+    pub fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String> {
         let mut state = Self::parse(&serde_json::to_string(self).map_err(Error::new)?)?;
         for resource in state.resources.iter_mut().filter(|resource| resource.is_managed()) {
             let mut address = resource.address()?;
@@ -130,7 +130,7 @@ impl Resource {
     /// A managed resource without instances.
     pub fn new(address: &Address) -> Self {
         Self {
-            module: address.module.in_state(),
+            module: address.module.to_state_syntax(),
             mode: "managed".to_owned(),
             type_name: address.type_name.clone(),
             name: address.resource.name.clone(),
@@ -160,20 +160,25 @@ impl Resource {
             Some(path) => Module::split(path).ok_or_else(|| Error::new(format!("invalid module address {path}")))?.0,
             None => Module::default(),
         };
-        Ok(Address { module, type_name: self.type_name.clone(), resource: Step::plain(&self.name) })
+        Ok(Address { module, type_name: self.type_name.clone(), resource: Step::without_key(&self.name) })
     }
 }
 
 impl Instance {
     /// The schema version, private data and identity.
-    pub fn kept(&self) -> Result<Kept> {
+    pub fn metadata(&self) -> Result<StateMetadata> {
         let private = STANDARD.decode(&self.private).map_err(|_| Error::new("its private data is not base64"))?;
         let identity =
-            self.identity.clone().map(|raw| KeptIdentity { schema_version: self.identity_schema_version, raw });
-        Ok(Kept { schema_version: self.schema_version, private: private.into(), private_is_secret: false, identity })
+            self.identity.clone().map(|raw| StoredIdentity { schema_version: self.identity_schema_version, raw });
+        Ok(StateMetadata {
+            schema_version: self.schema_version,
+            private: private.into(),
+            private_is_secret: false,
+            identity,
+        })
     }
 
-    pub fn new(attributes: Json, kept: Kept) -> Self {
+    pub fn new(attributes: Json, kept: StateMetadata) -> Self {
         Self {
             schema_version: kept.schema_version,
             attributes: Some(attributes),

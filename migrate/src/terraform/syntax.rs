@@ -210,11 +210,11 @@ fn to_json(expression: &Expression) -> Json {
         }
         _ => None,
     };
-    structured.unwrap_or_else(|| format!("${{{}}}", source_of(expression)).into())
+    structured.unwrap_or_else(|| format!("${{{}}}", expression_source(expression)).into())
 }
 
 /// The native syntax of an expression, without the space around it.
-pub(crate) fn source_of(expression: &Expression) -> String {
+pub(crate) fn expression_source(expression: &Expression) -> String {
     let mut bare = expression.clone();
     bare.decor_mut().clear();
     bare.to_string()
@@ -238,13 +238,13 @@ pub(crate) fn blocks(json: &Json) -> impl Iterator<Item = &Json> {
 }
 
 /// The blocks of one type by their first label, or the arguments of a block. JSON syntax has comments under `//`.
-pub(crate) fn labeled(json: &Json) -> impl Iterator<Item = (&String, &Json)> {
+pub(crate) fn labeled_entries(json: &Json) -> impl Iterator<Item = (&String, &Json)> {
     blocks(json).filter_map(Json::as_object).flatten().filter(|(name, _)| *name != "//")
 }
 
 /// The `dynamic` blocks in `body`, with the block types that they generate.
 pub(crate) fn dynamic_blocks(body: &Json) -> impl Iterator<Item = (&String, &Json)> {
-    let generators = labeled(&body["dynamic"]).flat_map(|(name, all)| blocks(all).map(move |it| (name, it)));
+    let generators = labeled_entries(&body["dynamic"]).flat_map(|(name, all)| blocks(all).map(move |it| (name, it)));
     generators.filter(|(_, generator)| generator.get("for_each").is_some() && generator.get("content").is_some())
 }
 
@@ -252,7 +252,7 @@ pub(crate) fn dynamic_blocks(body: &Json) -> impl Iterator<Item = (&String, &Jso
 pub(crate) fn argument_names(body: &Json) -> Vec<&String> {
     let mut names: Vec<_> = dynamic_blocks(body).map(|(name, _)| name).collect();
     let has_generators = !names.is_empty();
-    names.extend(labeled(body).map(|(name, _)| name).filter(|name| !has_generators || *name != "dynamic"));
+    names.extend(labeled_entries(body).map(|(name, _)| name).filter(|name| !has_generators || *name != "dynamic"));
     names.sort();
     names.dedup();
     names
@@ -261,28 +261,29 @@ pub(crate) fn argument_names(body: &Json) -> Vec<&String> {
 /// One expression in native syntax for an argument, or for all blocks of a type.
 pub(crate) fn argument_source(body: &Json, name: &str) -> String {
     let generated = dynamic_blocks(body).filter(|(label, _)| *label == name).map(|(_, generator)| {
-        let iterator = generator["iterator"].as_str().map_or(name, without_interpolation);
-        let (collection, content) = (source(&generator["for_each"]), blocks(&generator["content"]).map(source).next());
+        let iterator = generator["iterator"].as_str().map_or(name, strip_interpolation);
+        let (collection, content) =
+            (to_native_syntax(&generator["for_each"]), blocks(&generator["content"]).map(to_native_syntax).next());
         let pairs = format!("[for k, v in {collection} : {{key = k, value = v}}]");
         format!("[for {iterator} in {pairs} : {}]", content.as_deref().unwrap_or("{}"))
     });
     match generated.collect::<Vec<_>>().join(", ") {
-        generated if generated.is_empty() => source(&body[name]),
-        generated => format!("concat({}, {generated})", source(&blocks(&body[name]).cloned().collect())),
+        generated if generated.is_empty() => to_native_syntax(&body[name]),
+        generated => format!("concat({}, {generated})", to_native_syntax(&blocks(&body[name]).cloned().collect())),
     }
 }
 
 /// Converts a value in JSON syntax to native syntax.
-pub(crate) fn source(json: &Json) -> String {
+pub(crate) fn to_native_syntax(json: &Json) -> String {
     match json {
         Json::String(text) => match parse_template(text) {
             Ok(template) => match template.as_single_element().and_then(Element::as_interpolation) {
-                Some(only) => source_of(&only.expr),
+                Some(only) => expression_source(&only.expr),
                 None => Expression::from(StringTemplate::from_iter(template.iter().cloned())).to_string(),
             },
-            Err(_) => without_interpolation(text).to_owned(),
+            Err(_) => strip_interpolation(text).to_owned(),
         },
-        Json::Array(items) => format!("[{}]", items.iter().map(source).collect::<Vec<_>>().join(", ")),
+        Json::Array(items) => format!("[{}]", items.iter().map(to_native_syntax).collect::<Vec<_>>().join(", ")),
         Json::Object(_) => {
             let entry = |name: &String| format!("{} = {}", quoted(name), argument_source(json, name));
             format!("{{{}}}", argument_names(json).into_iter().map(entry).collect::<Vec<_>>().join(", "))
@@ -292,7 +293,7 @@ pub(crate) fn source(json: &Json) -> String {
 }
 
 /// A keyword or static reference, which JSON syntax writes without `${}`.
-pub(crate) fn without_interpolation(text: &str) -> &str {
+pub(crate) fn strip_interpolation(text: &str) -> &str {
     text.strip_prefix("${").and_then(|it| it.strip_suffix('}')).unwrap_or(text)
 }
 

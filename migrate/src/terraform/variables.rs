@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::Value as Json;
 
 use super::Workspace;
-use super::syntax::{labeled, parse_file};
+use super::syntax::{labeled_entries, parse_file};
 use crate::{Error, Result};
 
 /// Variable files are often in a folder such as `environments/prod`.
@@ -29,7 +29,7 @@ impl Variables {
         let environment =
             std::env::vars_os().filter_map(|(name, _)| Some(name.to_str()?.strip_prefix("TF_VAR_")?.into()));
         let mut variables = Self { loaded: environment.collect(), ..Self::default() };
-        let names = |file: &Json| labeled(file).map(|(name, _)| name.clone()).collect::<Vec<_>>();
+        let names = |file: &Json| labeled_entries(file).map(|(name, _)| name.clone()).collect::<Vec<_>>();
         for file in workspace.variable_files {
             variables.loaded.extend(names(&parse_file(file)?));
         }
@@ -71,14 +71,14 @@ fn variable_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
 
 /// The value of an expression.
 #[derive(Clone)]
-pub(crate) struct Evaluated {
+pub(crate) struct EvaluatedValue {
     pub value: Json,
     pub is_sensitive: bool,
 }
 
 impl Workspace<'_> {
     /// Evaluates expressions of one line each in the root module. An unknown, ephemeral or invalid value is `None`.
-    pub async fn evaluate(&self, sources: &[&str]) -> Result<Vec<Option<Evaluated>>> {
+    pub async fn evaluate(&self, sources: &[&str]) -> Result<Vec<Option<EvaluatedValue>>> {
         // The console prints each element on a line, and replaces the first of a pair if the value is sensitive.
         let pair = |source: &&str| {
             let encoded = format!("base64encode(jsonencode({source}))");
@@ -95,7 +95,7 @@ impl Workspace<'_> {
         }
         let evaluated = |pair: &[&str]| {
             let json = STANDARD.decode(pair[1].strip_prefix('"')?.strip_suffix('"')?).ok()?;
-            Some(Evaluated { value: serde_json::from_slice(&json).ok()?, is_sensitive: pair[0] != pair[1] })
+            Some(EvaluatedValue { value: serde_json::from_slice(&json).ok()?, is_sensitive: pair[0] != pair[1] })
         };
         Ok(lines.chunks(2).map(evaluated).collect())
     }

@@ -41,7 +41,7 @@ pub(super) async fn omit(plan: &mut Plan, source: &Source<'_>, console: &mut Con
         // Each configuration needs its own instance of the provider.
         let package = &packages.all[provider.package];
         let is_first = providers[..index].iter().all(|other| other.package != provider.package);
-        let another = if is_first { None } else { Some(package.load_again(source).await) };
+        let another = if is_first { None } else { Some(package.reload(source).await) };
         let Ok(converter) = another.as_ref().map_or(Ok(&package.converter), Result::as_ref) else { continue };
         if converter.configure(provider.settings.values.clone()).await.is_err() {
             continue;

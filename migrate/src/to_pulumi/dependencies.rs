@@ -91,7 +91,7 @@ impl Group<'_> {
 mod tests {
     use super::*;
 
-    fn resolved(instances: &[(String, &str, String)]) -> (Vec<Vec<usize>>, BTreeSet<String>) {
+    fn resolve_instances(instances: &[(String, &str, String)]) -> (Vec<Vec<usize>>, BTreeSet<String>) {
         let parts = instances.iter().map(|(address, recorded, parent)| {
             let state = Value::object([("id", Value::string(address)), ("parent", Value::string(parent))]);
             (
@@ -113,7 +113,8 @@ mod tests {
             ("module.m[1].t.b", "module.m.t.a"),
             ("t.c", "module.m.t.a data.t.d t.empty module.data.t.gone"),
         ];
-        let (found, warnings) = resolved(&instances.map(|(address, on)| (address.to_owned(), on, String::new())));
+        let (found, warnings) =
+            resolve_instances(&instances.map(|(address, on)| (address.to_owned(), on, String::new())));
         assert_eq!(found, [vec![], vec![], vec![1], vec![0, 1]]);
         assert_eq!(
             Vec::from_iter(warnings),
@@ -125,7 +126,7 @@ mod tests {
     fn large_blocks_are_linked_by_id() {
         let parents = (0..200).map(|index| (format!("t.a[{index}]"), "", String::new()));
         let children = (0..200).map(|index| (format!("t.b[{index}]"), "t.a", format!("t.a[{}]", 199 - index)));
-        let (found, warnings) = resolved(&parents.chain(children).collect::<Vec<_>>());
+        let (found, warnings) = resolve_instances(&parents.chain(children).collect::<Vec<_>>());
         assert_eq!((&found[200], &found[399], warnings.len()), (&vec![199], &vec![0], 1));
     }
 }

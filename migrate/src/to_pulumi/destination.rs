@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use denobridge_pulumi::property_value::{PropertyMap, json};
 
-use super::plan::{ByName, Resource, by_name};
+use super::plan::{EntriesByName, Resource, index_by_name};
 use crate::address::Address;
 use crate::pulumi::deployment::{Deployment, Entry};
 use crate::{Error, Result};
 
 /// The resources that the stack has, or will have.
 pub(super) struct Destination<'d> {
-    existing: ByName<'d>,
+    existing: EntriesByName<'d>,
     names: HashSet<&'d str>,
     /// The managed objects by type, ID and outputs. Some providers give all their resources the same ID.
     by_state: HashMap<(&'d str, &'d str, String), &'d Entry>,
@@ -31,10 +31,10 @@ impl<'d> Destination<'d> {
         let mut by_state = HashMap::new();
         for entry in entries().filter(|entry| !entry.external) {
             let Ok(outputs) = json::decode(&entry.outputs) else { continue };
-            by_state.entry((entry.token.as_str(), entry.id.as_str(), canonical(&outputs))).or_insert(entry);
+            by_state.entry((entry.token.as_str(), entry.id.as_str(), canonical_key(&outputs))).or_insert(entry);
         }
         Ok(Self {
-            existing: by_name(entries()),
+            existing: index_by_name(entries()),
             names: entries().map(Entry::name).collect(),
             by_state,
             claimed: HashMap::new(),
@@ -65,7 +65,11 @@ impl<'d> Destination<'d> {
             Some(entry) => Err(Error::new(format!("the stack already has {}, with a different state", entry.urn))
                 .hint("if that is another object, choose a different name with --names")),
             None => {
-                match self.by_state.get(&(&resource.token, &resource.pulumi.id, canonical(&resource.pulumi.outputs))) {
+                match self.by_state.get(&(
+                    &resource.token,
+                    &resource.pulumi.id,
+                    canonical_key(&resource.pulumi.outputs),
+                )) {
                     Some(entry) => Err(Error::new(format!("the stack already manages this object as {}", entry.urn))),
                     None => Ok(resource),
                 }
@@ -75,6 +79,6 @@ impl<'d> Destination<'d> {
 }
 
 /// A string that is equal for equal outputs.
-fn canonical(outputs: &PropertyMap) -> String {
+fn canonical_key(outputs: &PropertyMap) -> String {
     serde_json::Value::Object(json::encode(outputs)).to_string()
 }

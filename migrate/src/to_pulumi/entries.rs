@@ -7,12 +7,12 @@ use denobridge_core::well_known::PROVIDER_PREFIX;
 use denobridge_pulumi::property_value::{Output, PropertyMap, PropertyValue, json, wire};
 use serde_json::{Map, Value as Json, json};
 
-use super::plan::{Plan, Provider, Resource, by_name};
+use super::plan::{Plan, Provider, Resource, index_by_name};
 use super::variables::Variable;
 use crate::order;
 use crate::package::Plugin;
 use crate::program::Kind;
-use crate::pulumi::deployment::{Deployment, Entry, MASKED, STACK_TYPE, is_default_provider, name_in};
+use crate::pulumi::deployment::{Deployment, Entry, MASKED_SECRET, STACK_TYPE, is_default_provider, urn_name};
 use crate::pulumi::{Settings, Step, random_uuid};
 use crate::{Error, Result};
 
@@ -39,7 +39,7 @@ struct Additions<'a> {
     unmatched: BTreeSet<String>,
 }
 
-pub(super) struct Placed {
+pub(super) struct PlacedEntries {
     /// In dependency order.
     pub entries: Vec<Entry>,
     /// The URN of each resource of the plan.
@@ -62,10 +62,10 @@ impl Additions<'_> {
 
 impl Placement<'_> {
     /// Takes the places from a preview. Returns the resources that the program does not declare.
-    pub fn follow(&mut self, steps: &[Step]) -> Vec<String> {
+    pub fn apply_preview(&mut self, steps: &[Step]) -> Vec<String> {
         let is_declared = |step: &&Step| matches!(step.op.as_str(), "create" | "same" | "update" | "replace");
         self.declared = steps.iter().filter(is_declared).filter_map(|step| step.new_state.clone()).collect();
-        let declared = by_name(&self.declared);
+        let declared = index_by_name(&self.declared);
         let undeclared = self.plan.new_resources().filter(|resource| matches!(resource.find_in(&declared), Ok(None)));
         undeclared.map(|it| format!("{} {} ({})", it.token, it.destination, it.address)).collect()
     }
@@ -75,7 +75,7 @@ impl Placement<'_> {
     }
 
     /// The entries to append to `deployment`.
-    pub fn entries(&self, deployment: &Deployment) -> Result<Placed> {
+    pub fn entries(&self, deployment: &Deployment) -> Result<PlacedEntries> {
         let live = || deployment.resources.iter().filter(|entry| !entry.delete);
         let mut additions = Additions {
             existing: live().map(|entry| (entry.urn.as_str(), entry)).collect(),
@@ -90,7 +90,7 @@ impl Placement<'_> {
         if additions.get(&root).is_none() {
             additions.add(Entry { urn: root.clone(), token: STACK_TYPE.to_owned(), ..Entry::default() });
         }
-        let (existing, declared) = (by_name(live()), by_name(&self.declared));
+        let (existing, declared) = (index_by_name(live()), index_by_name(&self.declared));
         let mut urns: Vec<String> = Vec::new();
         for resource in &self.plan.resources {
             let failed = |error| Error::new(format!("cannot move {}: {error}", resource.address));
@@ -103,7 +103,12 @@ impl Placement<'_> {
         }
         add_parents(&mut additions)?;
         let Additions { entries, positions, existing, warnings, unmatched, .. } = additions;
-        Ok(Placed { entries: sorted(entries, &positions, existing.into_keys()), urns, warnings, unmatched })
+        Ok(PlacedEntries {
+            entries: sort_entries(entries, &positions, existing.into_keys()),
+            urns,
+            warnings,
+            unmatched,
+        })
     }
 
     /// The entry for a resource, whose URN is the last of `urns`.
@@ -151,7 +156,7 @@ impl Placement<'_> {
             custom: true,
             id: resource.pulumi.id.clone(),
             token: resource.token.to_string(),
-            inputs: json::encode(&self.filled(&resource.pulumi.inputs, additions)),
+            inputs: json::encode(&self.resolve_unknowns(&resource.pulumi.inputs, additions)),
             outputs: json::encode(&resource.pulumi.outputs),
             parent: place.map_or(root, |entry| &entry.parent).to_owned(),
             provider,
@@ -180,7 +185,7 @@ impl Placement<'_> {
             Some(entry) => entry.provider_urn().to_owned(),
             None => self.urn(&token, &provider.block.pulumi_name().unwrap_or_else(default)),
         };
-        let is_default = is_default_provider(name_in(&urn));
+        let is_default = is_default_provider(urn_name(&urn));
         let mut inputs = PropertyMap::new();
         if is_default {
             inputs = self.default_settings(package.name());
@@ -194,7 +199,7 @@ impl Placement<'_> {
         }
         let mut entry = Entry { urn, token, custom: true, id: random_uuid(), ..Entry::default() };
         if !is_default {
-            inputs = self.filled(&provider.settings.values, additions);
+            inputs = self.resolve_unknowns(&provider.settings.values, additions);
             inputs.values_mut().for_each(encode_secret_structure);
             root.clone_into(&mut entry.parent);
         }
@@ -202,14 +207,14 @@ impl Placement<'_> {
         entry.inputs = json::encode(&inputs);
         if let Some(parameter) = plugin.parameter.clone() {
             let location = package.location_from(self.folder);
-            let parameter = location.into_iter().fold(parameter, |parameter, path| parameter.located_at(&path));
+            let parameter = location.into_iter().fold(parameter, |parameter, path| parameter.with_location(&path));
             let internal =
                 json!({"name": plugin.name, "version": plugin.version, "parameterization": parameter.encode()});
             entry.inputs.insert("__internal".to_owned(), internal);
         }
         if let Some(declared) = additions.declared.get(entry.urn.as_str()).filter(|_| !is_default) {
             entry.parent.clone_from(&declared.parent);
-            entry.inputs = unmasked(declared, &inputs, &mut additions.warnings)?;
+            entry.inputs = unmask_inputs(declared, &inputs, &mut additions.warnings)?;
         }
         entry.outputs = entry
             .inputs
@@ -234,17 +239,20 @@ impl Placement<'_> {
     }
 
     /// Replaces unknown values with those of their variables, and omits the properties that remain unknown.
-    fn filled(&self, properties: &PropertyMap, additions: &Additions<'_>) -> PropertyMap {
-        properties.iter().filter_map(|(name, value)| Some((name.clone(), self.fill(value, additions)?))).collect()
+    fn resolve_unknowns(&self, properties: &PropertyMap, additions: &Additions<'_>) -> PropertyMap {
+        properties
+            .iter()
+            .filter_map(|(name, value)| Some((name.clone(), self.resolve_value(value, additions)?)))
+            .collect()
     }
 
-    fn fill(&self, value: &PropertyValue, additions: &Additions<'_>) -> Option<PropertyValue> {
+    fn resolve_value(&self, value: &PropertyValue, additions: &Additions<'_>) -> Option<PropertyValue> {
         Some(match value {
-            PropertyValue::Secret(inner) => self.fill(inner, additions)?.into_secret(),
-            PropertyValue::Object(entries) => PropertyValue::Object(self.filled(entries, additions)),
-            PropertyValue::Array(items) => {
-                PropertyValue::Array(items.iter().map(|item| self.fill(item, additions)).collect::<Option<_>>()?)
-            }
+            PropertyValue::Secret(inner) => self.resolve_value(inner, additions)?.into_secret(),
+            PropertyValue::Object(entries) => PropertyValue::Object(self.resolve_unknowns(entries, additions)),
+            PropertyValue::Array(items) => PropertyValue::Array(
+                items.iter().map(|item| self.resolve_value(item, additions)).collect::<Option<_>>()?,
+            ),
             PropertyValue::Output(Output { dependencies, .. }) => {
                 let variable = additions.variables.get(dependencies.first()?.as_str())?;
                 let setting = self.settings.get(&variable.qualified_key(self.project));
@@ -268,7 +276,7 @@ fn encode_secret_structure(value: &mut PropertyValue) {
 }
 
 /// The inputs that the program gives an explicit provider. A preview masks secrets, so those come from `known`.
-fn unmasked(declared: &Entry, known: &PropertyMap, warnings: &mut BTreeSet<String>) -> Result<Map<String, Json>> {
+fn unmask_inputs(declared: &Entry, known: &PropertyMap, warnings: &mut BTreeSet<String>) -> Result<Map<String, Json>> {
     let (mut inputs, mut secrets) = (Map::new(), PropertyMap::new());
     for (name, value) in &declared.inputs {
         let (text, urn) = (value.to_string(), &declared.urn);
@@ -276,10 +284,10 @@ fn unmasked(declared: &Entry, known: &PropertyMap, warnings: &mut BTreeSet<Strin
             return Err(Error::new(format!("`{name}` of {urn} depends on a resource that is not in the stack yet"))
                 .hint("move that resource first, with --target"));
         }
-        if !text.contains(MASKED) {
+        if !text.contains(MASKED_SECRET) {
             inputs.insert(name.clone(), value.clone());
         } else if let Some(known) = known.get(name).cloned() {
-            let is_whole = value == MASKED || !known.contains_secret();
+            let is_whole = value == MASKED_SECRET || !known.contains_secret();
             secrets.insert(name.clone(), if is_whole { known.into_secret() } else { known });
         } else {
             warnings.insert(format!(
@@ -311,7 +319,7 @@ fn add_parents(additions: &mut Additions<'_>) -> Result<()> {
 
 /// Puts each entry after its parent, its provider and its dependencies, as Pulumi requires. Removes the dependencies on
 /// resources that the stack will not have.
-fn sorted<'e>(
+fn sort_entries<'e>(
     mut entries: Vec<Entry>,
     positions: &HashMap<String, usize>,
     existing: impl Iterator<Item = &'e str>,

@@ -9,8 +9,8 @@ use denobridge_sdk_gen::{ObjectNames, Shape};
 use super::inputs::element_selector;
 use super::plan::Resource;
 use super::references::{Link, References};
-use super::variables::{Variable, shape_of};
-use crate::names::{Identifiers, kebab_case, path_ending};
+use super::variables::{Variable, field_shape};
+use crate::names::{Identifiers, kebab_case, path_suffix};
 use crate::program::{Expression, Input, Language, Output};
 use crate::terraform::origins::{Origins, Selector, Tracer};
 
@@ -66,7 +66,7 @@ pub(super) struct Position {
 }
 
 impl Position {
-    pub fn then(&self, text: &str, selectors: impl IntoIterator<Item = Selector>) -> Self {
+    pub fn child(&self, text: &str, selectors: impl IntoIterator<Item = Selector>) -> Self {
         let mut next = self.clone();
         next.variable = None;
         next.text.push_str(text);
@@ -87,11 +87,11 @@ impl Writer<'_> {
         let property = |(name, value): (&String, &mut PropertyValue)| {
             let field = names.by_pulumi(name)?;
             let root = Position { property: name.clone(), ..Position::default() };
-            let mut at = root.then(name, [Selector::Name(field.terraform.to_string())]);
+            let mut at = root.child(name, [Selector::Name(field.terraform.to_string())]);
             at.selectors.extend(field.flattened.then_some(Selector::Element));
             let expression = match is_variable(name) {
-                true => self.placeholder(value, shape_of(field), &at),
-                false => self.expression(value, shape_of(field), &at),
+                true => self.placeholder(value, field_shape(field), &at),
+                false => self.expression(value, field_shape(field), &at),
             };
             Some((name.clone(), expression))
         };
@@ -114,7 +114,7 @@ impl Writer<'_> {
         let user = self.owner.resource;
         let origins =
             user.map(|user| self.tracer.resource(&self.resources[user].address, &at.selectors)).unwrap_or_default();
-        if let Some(link) = user.and_then(|user| self.references.whole(user, &origins, value)) {
+        if let Some(link) = user.and_then(|user| self.references.find_exact(user, &origins, value)) {
             return self.reference(link, at);
         }
         let is_passed = origins.variables.len() == 1 && origins.public.is_empty() && origins.parts.is_empty();
@@ -123,7 +123,7 @@ impl Writer<'_> {
         match value {
             PropertyValue::Array(items) => {
                 let item = |(index, item)| {
-                    self.expression(item, element, &at.then(&format!("[{index}]"), [element_selector(shape, index)]))
+                    self.expression(item, element, &at.child(&format!("[{index}]"), [element_selector(shape, index)]))
                 };
                 Expression::List(items.iter_mut().enumerate().map(item).collect())
             }
@@ -150,7 +150,7 @@ impl Writer<'_> {
         // The keys of a secret map are secret too, unless the configuration spells them out.
         let is_written = |key: &String| {
             let origins = |user: usize| {
-                let at = at.then("", [Selector::Name(key.clone())]);
+                let at = at.child("", [Selector::Name(key.clone())]);
                 self.tracer.resource(&self.resources[user].address, &at.selectors)
             };
             self.owner.resource.map(origins).is_some_and(|it| !it.references.is_empty() || !it.parts.is_empty())
@@ -170,8 +170,8 @@ impl Writer<'_> {
             let field = if let Shape::Object(names) = shape { names.by_pulumi(key) } else { None };
             let name = field.map_or_else(|| key.clone(), |field| field.terraform.to_string());
             let only = field.filter(|field| field.flattened).map(|_| Selector::Element);
-            let at = at.then(&format!(".{key}"), [Selector::Name(name)].into_iter().chain(only));
-            let shape = field.map(shape_of).or(shape.element()).unwrap_or(&Shape::Dynamic);
+            let at = at.child(&format!(".{key}"), [Selector::Name(name)].into_iter().chain(only));
+            let shape = field.map(field_shape).or(shape.element()).unwrap_or(&Shape::Dynamic);
             (key.clone(), self.expression(entry, shape, &at))
         });
         if matches!(shape, Shape::Object(_)) {
@@ -235,7 +235,7 @@ impl Writer<'_> {
             // A key needs two words to differ from its identifier.
             Some(name) if kebab_case(name).contains('-') => name.clone(),
             Some(name) => format!("{name} value"),
-            None => format!("{identifier} {}", path_ending(&at.text)),
+            None => format!("{identifier} {}", path_suffix(&at.text)),
         };
         let key = self.configuration.keys.unique(&kebab_case(&words));
         let identifier = self.identifiers.unique(&self.language.identifier(&words));

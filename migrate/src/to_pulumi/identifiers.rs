@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::existing::ExistingProgram;
+use super::existing_program::ExistingProgram;
 use super::plan::Resource;
 use crate::address::{Address, Key, Step};
 use crate::names::{Identifiers, snake_case};
@@ -18,10 +18,10 @@ const RESERVED: &str = "abstract and any arguments as assert async await b64enco
                         struct super switch this throw true try type typeof undefined value var void while with yield";
 
 /// Keys can be long, such as URLs. The end tells them apart best.
-const LONGEST_KEY: usize = 24;
+const MAX_KEY_LENGTH: usize = 24;
 
 /// Identifiers without the reserved ones.
-pub(super) fn available() -> Identifiers {
+pub(super) fn reserved_identifiers() -> Identifiers {
     let mut identifiers = Identifiers::default();
     RESERVED.split(' ').for_each(|word| identifiers.reserve(word));
     identifiers
@@ -29,7 +29,7 @@ pub(super) fn available() -> Identifiers {
 
 /// The identifier of each resource: the one in the existing program, or else the shortest that is unambiguous among
 /// `all` instances of the workspace, so that later stages do not collide with it.
-pub(super) fn of_resources(
+pub(super) fn resource_identifiers(
     resources: &[Resource],
     all: &[Address],
     (language, existing): (&Language, &ExistingProgram),
@@ -69,12 +69,12 @@ fn stems(address: &Address, language: &Language) -> Vec<String> {
     let short = (calls.is_empty() && !name.is_empty()).then(|| name.to_owned());
     let qualified = (0..=calls.len()).rev().map(|first| format!("{} {name} {kind}", calls[first..].join(" ")));
     let mut stems: Vec<_> =
-        short.into_iter().chain(qualified).map(|it| language.identifier(&without_repeats(&it))).collect();
+        short.into_iter().chain(qualified).map(|it| language.identifier(&dedup_words(&it))).collect();
     stems.dedup();
     stems
 }
 
-fn without_repeats(text: &str) -> String {
+fn dedup_words(text: &str) -> String {
     let text = snake_case(text);
     let mut words: Vec<_> = text.split('_').collect();
     words.dedup();
@@ -88,7 +88,9 @@ fn key_words(key: &Key) -> String {
             let (mut words, mut length) = (Vec::new(), 0);
             for word in name.rsplit(|it: char| !it.is_ascii_alphanumeric()).filter(|word| !word.is_empty()) {
                 length += word.len();
-                words.extend((words.is_empty() || length <= LONGEST_KEY).then(|| &word[..word.len().min(LONGEST_KEY)]));
+                words.extend(
+                    (words.is_empty() || length <= MAX_KEY_LENGTH).then(|| &word[..word.len().min(MAX_KEY_LENGTH)]),
+                );
             }
             words.reverse();
             words.join(" ")

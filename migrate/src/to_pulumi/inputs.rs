@@ -10,13 +10,13 @@ use denobridge_pulumi::translate::outputs;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source as FieldSource};
 use serde_json::Value as Json;
 
-use super::settings::literal;
+use super::settings::evaluate_json;
 use super::source::Source;
 use crate::address::Address;
 use crate::terraform::origins::{Origins, Selector, Tracer};
 
 /// Reduces the `settable` values of a resource to those that its block may set.
-pub(super) fn configured(
+pub(super) fn configured_inputs(
     source: &Source<'_>,
     address: &Address,
     names: &ObjectNames,
@@ -42,7 +42,7 @@ struct Arguments<'a> {
 }
 
 impl Arguments<'_> {
-    fn at<T>(&mut self, selector: Selector, convert: impl FnOnce(&mut Self) -> T) -> T {
+    fn with_selector<T>(&mut self, selector: Selector, convert: impl FnOnce(&mut Self) -> T) -> T {
         self.path.push(selector);
         let converted = convert(self);
         self.path.pop();
@@ -51,7 +51,8 @@ impl Arguments<'_> {
 
     fn object(&mut self, names: &ObjectNames, entries: &PropertyMap) -> PropertyMap {
         let input = |field: &Field| {
-            let value = self.at(Selector::Name(field.terraform.to_string()), |it| it.field(field, entries))?;
+            let value =
+                self.with_selector(Selector::Name(field.terraform.to_string()), |it| it.field(field, entries))?;
             Some((field.pulumi.to_string(), value))
         };
         names.fields().filter(|field| field.is_input()).filter_map(input).collect()
@@ -65,7 +66,7 @@ impl Arguments<'_> {
             return empty_value(field).filter(|_| field.required);
         };
         let is_set = field.required || !is_unset(field, value, &self.tracer.resource(self.address, &self.path));
-        let value = is_set.then(|| self.parts(value, &field.shape))?;
+        let value = is_set.then(|| self.filter_children(value, &field.shape))?;
         Some(if self.reads_secret_data(&field.shape) { value.into_secret() } else { value })
     }
 
@@ -75,12 +76,12 @@ impl Arguments<'_> {
         let data = |it: &mut Self| it.tracer.resource(it.address, &it.path).data;
         is_text
             && !self.secret_data.is_empty()
-            && self.at(Selector::Everything, data).iter().any(|it| self.secret_data.contains(it))
+            && self.with_selector(Selector::Everything, data).iter().any(|it| self.secret_data.contains(it))
     }
 
     fn write_only(&self, field: &Field) -> Option<PropertyValue> {
         let origins = self.tracer.resource(self.address, &self.path);
-        let written = match (origins.only(), self.path.as_slice()) {
+        let written = match (origins.single_value(), self.path.as_slice()) {
             (Some(Json::Null), _) if !field.required => return None,
             // The text of a constant is not a template.
             (Some(Json::String(text)), _) if origins.variables.is_empty() => return Some(text.as_str().into()),
@@ -88,30 +89,34 @@ impl Arguments<'_> {
             (_, [_]) => self.tracer.configuration.resource(self.address).and_then(|body| body.get(&*field.terraform)),
             _ => None,
         };
-        Some(
-            written
-                .map_or(PropertyValue::Unknown, |it| outputs::only(field, &literal(it, &field.shape, &mut |_| None)).1),
-        )
+        Some(written.map_or(PropertyValue::Unknown, |it| {
+            outputs::only(field, &evaluate_json(it, &field.shape, &mut |_| None)).1
+        }))
     }
 
-    fn parts(&mut self, value: &PropertyValue, shape: &Shape) -> PropertyValue {
+    fn filter_children(&mut self, value: &PropertyValue, shape: &Shape) -> PropertyValue {
         match (value, shape) {
-            (PropertyValue::Secret(inner), _) => self.parts(inner, shape).into_secret(),
+            (PropertyValue::Secret(inner), _) => self.filter_children(inner, shape).into_secret(),
             (PropertyValue::Object(entries), Shape::Object(names)) => {
                 PropertyValue::Object(self.object(names, entries))
             }
             (PropertyValue::Object(entries), Shape::Map(element)) => {
                 let entry = |(key, entry): (&String, _)| {
-                    (key.clone(), self.at(Selector::Name(key.clone()), |it| it.parts(entry, element)))
+                    (
+                        key.clone(),
+                        self.with_selector(Selector::Name(key.clone()), |it| it.filter_children(entry, element)),
+                    )
                 };
                 PropertyValue::Object(entries.iter().map(entry).collect())
             }
             // A list with at most one element is represented by that element.
             (PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
-                self.at(Selector::Element, |it| it.parts(value, element))
+                self.with_selector(Selector::Element, |it| it.filter_children(value, element))
             }
             (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
-                let item = |(index, item)| self.at(element_selector(shape, index), |it| it.parts(item, element));
+                let item = |(index, item)| {
+                    self.with_selector(element_selector(shape, index), |it| it.filter_children(item, element))
+                };
                 PropertyValue::Array(items.iter().enumerate().map(item).collect())
             }
             _ => value.clone(),
@@ -135,7 +140,7 @@ pub(super) fn is_unset(field: &Field, value: &PropertyValue, origins: &Origins) 
     let is_block = matches!(field.source, FieldSource::Block(_));
     if !is_zero(value, &field.shape) {
         return origins.variables.is_empty()
-            && if is_block { origins.is_empty() } else { origins.only() == Some(&Json::Null) };
+            && if is_block { origins.is_empty() } else { origins.single_value() == Some(&Json::Null) };
     }
     // Many providers store a zero value for null. A constant may have been converted from a string.
     let is_zero = |constant: &Json| match constant {

@@ -4,7 +4,7 @@ mod defaults;
 mod dependencies;
 mod destination;
 mod entries;
-mod existing;
+mod existing_program;
 mod expressions;
 mod identifiers;
 mod inputs;
@@ -32,11 +32,11 @@ use crate::program::Language;
 use crate::pulumi::deployment::Deployment;
 use crate::pulumi::project::Project;
 use crate::pulumi::{Stack, Step};
-use crate::rehearsal::{Change, failure, print_changes};
+use crate::rehearsal::{Change, print_changes, rehearsal_error};
 use crate::report::Report;
 use crate::terraform::Workspace;
 use crate::terraform::state::State;
-use crate::work_folder::{WorkFolder, changed_meanwhile};
+use crate::work_folder::{WorkFolder, concurrent_change_error};
 use crate::{Error, Host, Options, Overrides, Result};
 
 /// Moves resources from Terraform to Pulumi. A new project is generated in `language`.
@@ -53,7 +53,7 @@ pub async fn to_pulumi(host: &dyn Host, options: &Options, language: &str) -> Re
 /// See [`to_pulumi()`].
 pub async fn to_pulumi_with(host: &dyn Host, options: &Options, language: &str, overrides: &Overrides) -> Result<()> {
     let mut console = Console::new();
-    migrate(host, options, language, overrides, &mut console).await.map_err(|error| console.redacted(&error))
+    migrate(host, options, language, overrides, &mut console).await.map_err(|error| console.redact_error(&error))
 }
 
 async fn migrate(
@@ -69,7 +69,7 @@ async fn migrate(
     }
     let state = State::parse(&workspace.pull().await?)?;
     let project = Project::read(&options.pulumi_folder)?;
-    let language = &Language::named(project.as_ref().map_or(language, Project::runtime));
+    let language = &Language::from_name(project.as_ref().map_or(language, Project::runtime));
     let stack = &Stack::select(options, project.is_some()).await?;
     let existing = if project.is_some() { stack.export().await? } else { None };
 
@@ -83,7 +83,7 @@ async fn migrate(
     if let Language::Other(name) = language {
         report.warn(format!("code generation for {name} is untested; only the rehearsal checks the result"));
     }
-    if !report.conclude(options, console)? {
+    if !report.print_summary(options, console)? {
         return Ok(());
     }
 
@@ -113,13 +113,13 @@ async fn write(
     console: &mut Console,
 ) -> Result<Option<Result<Vec<Change>>>> {
     let Setup { options, stack, plan, plugins, .. } = setup;
-    let (project, is_new) = setup.project(console).await?;
+    let (project, is_new) = setup.ensure_project(console).await?;
     let deployment = match existing {
         Some(deployment) => deployment,
-        None => setup.empty_stack(console).await?,
+        None => setup.create_empty_stack(console).await?,
     };
     let mut deployment = stack.with_secrets_provider(deployment).await?;
-    let settings = &setup.configuration(&project, &deployment, console).await?;
+    let settings = &setup.apply_configuration(&project, &deployment, console).await?;
     let mut placement = Placement {
         plan,
         plugins,
@@ -135,14 +135,14 @@ async fn write(
         console.step("Running `pulumi preview` to find the resources in the program");
         let hint = "no state was written. Fix the program or its configuration, then run this command again";
         earlier = stack.preview(false).await.map_err(|error| error.hint(hint))?;
-        let undeclared = placement.follow(&earlier);
+        let undeclared = placement.apply_preview(&earlier);
         if !undeclared.is_empty() {
-            return Err(setup.offer_code(&project, &undeclared).await?);
+            return Err(setup.write_code_to_merge(&project, &undeclared).await?);
         }
     }
     let (mut placed, mut changes) = (placement.entries(&deployment)?, None);
     if !placed.unmatched.is_empty() && !accepts_changes {
-        return Err(setup.unmatched_settings(&placed.unmatched));
+        return Err(setup.settings_mismatch_error(&placed.unmatched));
     }
     if options.verify {
         console.step("Rehearsing `pulumi preview` with a copy of the new state");
@@ -150,10 +150,10 @@ async fn write(
         let steps = rehearsal.preview(deployment.clone(), settings, &earlier).await;
         let found = steps.as_ref().map(|steps| rehearsal.changes(steps)).map_err(Error::clone);
         if !accepts_changes {
-            rehearsal.compare(found.as_ref().map_err(failure)?, workspace, console).await?;
+            rehearsal.compare(found.as_ref().map_err(rehearsal_error)?, workspace, console).await?;
         }
         // Only a preview can supply the inputs of an explicit provider, which depend on the language.
-        if steps.is_ok_and(|steps| placement.follow(&steps).is_empty()) {
+        if steps.is_ok_and(|steps| placement.apply_preview(&steps).is_empty()) {
             placed = placement.entries(&deployment)?;
         }
         changes = Some(found);
@@ -163,7 +163,7 @@ async fn write(
     console.step("Writing the state");
     let backup = stack.export_encrypted().await?;
     if !stack.export().await?.is_some_and(|current| current.is_same(&deployment)) {
-        return Err(changed_meanwhile());
+        return Err(concurrent_change_error());
     }
     let backup = setup.folder.back_up(&backup)?;
     deployment.add(placed.entries)?;

@@ -42,7 +42,7 @@ impl Package {
     }
 
     /// Another instance of the package.
-    pub async fn load_again(&self, source: &Source<'_>) -> Result<Converter> {
+    pub async fn reload(&self, source: &Source<'_>) -> Result<Converter> {
         let parameter =
             if self.arguments.is_empty() { Parameter::None } else { Parameter::Arguments(self.arguments.clone()) };
         package::load(source.host, parameter, &source.options.pulumi_folder).await
@@ -71,7 +71,7 @@ pub(super) struct Packages {
 
 impl Packages {
     /// The index of the package for a provider's source address. Each is loaded once.
-    pub async fn of(
+    pub async fn get_or_load(
         &mut self,
         source: &str,
         context: &Source<'_>,
@@ -97,7 +97,7 @@ impl Packages {
     /// The plugin of each package. A package that the project already has keeps its plugin.
     pub fn plugins(&self) -> Result<Vec<Plugin>> {
         let plugin = |package: &Package| {
-            let own = Plugin::of(package.converter.package())?;
+            let own = Plugin::from_package(package.converter.package())?;
             let Some(AddedPackage { source, version, .. }) = package.added.clone() else { return Ok(own) };
             Ok(Plugin { name: source, version: version.unwrap_or(own.version), ..own })
         };
@@ -106,7 +106,7 @@ impl Packages {
 }
 
 /// Adds the `types` that the `--include` options lack, if there are such options. Returns whether it added any.
-fn include(arguments: &mut Vec<String>, types: &BTreeSet<&str>) -> bool {
+fn extend_includes(arguments: &mut Vec<String>, types: &BTreeSet<&str>) -> bool {
     let separate = arguments.windows(2).filter(|pair| pair[0] == "--include").map(|pair| pair[1].as_str());
     let lists = separate.chain(arguments.iter().filter_map(|argument| argument.strip_prefix("--include=")));
     let included: BTreeSet<_> = lists.flat_map(|list| list.split(',')).collect();
@@ -139,8 +139,8 @@ async fn load(source: &str, context: &Source<'_>, report: &mut Report) -> Result
         // The resources keep the order that their configuration was written for.
         arguments.push("--replacement-order=terraform".to_owned());
     }
-    let types = context.types_of(source);
-    let is_extended = added.is_some() && include(&mut arguments, &types);
+    let types = context.resource_types(source);
+    let is_extended = added.is_some() && extend_includes(&mut arguments, &types);
     let mut converter =
         package::load(host, Parameter::Arguments(arguments.clone()), folder).await.map_err(|mut error| {
             if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.registry()) {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Path;
 use denobridge_core::mask::Secrets;
 use denobridge_pulumi::conversion::{PulumiObject, ResourceConverter, TerraformObject};
-use denobridge_pulumi::state::Kept;
+use denobridge_pulumi::state::StateMetadata;
 use denobridge_pulumi::translate::inputs::{Origin, root};
 use denobridge_sdk_gen::{ComponentKind, PropertyPath};
 
@@ -18,8 +18,8 @@ use super::settings::{Evaluator, Settings};
 use super::source::Source;
 use crate::address::Address;
 use crate::console::Console;
-use crate::portability::{inexact_number, stranded_path};
-use crate::pulumi::deployment::{Deployment, Entry, name_in};
+use crate::portability::{describe_inexact_number, describe_unreachable_path};
+use crate::pulumi::deployment::{Deployment, Entry, urn_name};
 use crate::report::{Report, Row};
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity;
@@ -65,7 +65,7 @@ pub(super) struct Resource {
 
 impl Resource {
     pub fn name(&self) -> &str {
-        name_in(&self.destination)
+        urn_name(&self.destination)
     }
 
     /// The resource options with a boolean value.
@@ -94,17 +94,18 @@ impl Resource {
         terraform.value = sensitivity::mark_copies(&terraform.value, secrets);
         let mut settable = converter.settable(&terraform.value);
         settable.retain(|name, _| !unset.contains(name));
-        let configured = body.map(|_| inputs::configured(source, address, names, &settable));
+        let configured = body.map(|_| inputs::configured_inputs(source, address, names, &settable));
         let rejected;
         (*pulumi, rejected) = converter.to_pulumi_with_rejected(terraform, configured).await?;
         let config = root(&pulumi.inputs, names, Origin::Program).0;
         console.secrets.add_marked(&config);
         let implied = sensitivity::sensitive_paths(converter.block()?, &terraform.value, &config);
-        pulumi.inputs.extend(sensitivity::record(&instance.sensitive_attributes, &implied));
+        pulumi.inputs.extend(sensitivity::encode_sensitive_paths(&instance.sensitive_attributes, &implied));
 
         let block = address.block_address();
         if body.is_none() {
-            report.warn_about(&block, "inputs are inferred from the state, because there is no block".to_owned());
+            report
+                .warn_for_resource(&block, "inputs are inferred from the state, because there is no block".to_owned());
         }
         // A write-only input has no stored value. If the provider rejects it, its argument was null.
         let is_stored = |path: &PropertyPath| {
@@ -117,24 +118,29 @@ impl Resource {
             ));
         }
         for setting in &lifecycle.unsupported {
-            report.warn_about(&block, format!("`{setting}` is not carried over"));
+            report.warn_for_resource(&block, format!("`{setting}` is not carried over"));
         }
         for setting in &lifecycle.assumed {
-            report.warn_about(&block, format!("an expression in `lifecycle` is carried over as `{setting}`"));
+            report.warn_for_resource(&block, format!("an expression in `lifecycle` is carried over as `{setting}`"));
         }
         for field in names.fields().filter(|field| pulumi.inputs.contains_key(&*field.pulumi)) {
             let Some(value) = terraform.value.attribute(&field.terraform) else { continue };
             let stranded = || {
-                stranded_path(&field.terraform, value, &source.options.terraform_folder, &source.options.pulumi_folder)
+                describe_unreachable_path(
+                    &field.terraform,
+                    value,
+                    &source.options.terraform_folder,
+                    &source.options.pulumi_folder,
+                )
             };
-            let problem = inexact_number(value).or_else(stranded);
+            let problem = describe_inexact_number(value).or_else(stranded);
             report.warnings.extend(problem.map(|problem| format!("`{}` of {block} {problem}", field.terraform)));
         }
         Ok(())
     }
 
     /// The one entry in `entries` that stands for this resource.
-    pub fn find_in<'e>(&self, entries: &ByName<'e>) -> Result<Option<&'e Entry>> {
+    pub fn find_in<'e>(&self, entries: &EntriesByName<'e>) -> Result<Option<&'e Entry>> {
         let candidates = entries.get(&(&*self.token, self.name())).into_iter().flatten();
         let mut found = candidates.filter(|entry| self.destination == self.name() || self.destination == entry.urn);
         match (found.next(), found.next()) {
@@ -146,10 +152,10 @@ impl Resource {
 }
 
 /// Entries by type and name. Resources with different parents can share both.
-pub(super) type ByName<'e> = HashMap<(&'e str, &'e str), Vec<&'e Entry>>;
+pub(super) type EntriesByName<'e> = HashMap<(&'e str, &'e str), Vec<&'e Entry>>;
 
-pub(super) fn by_name<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> ByName<'e> {
-    let mut index = ByName::new();
+pub(super) fn index_by_name<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> EntriesByName<'e> {
+    let mut index = EntriesByName::new();
     entries.into_iter().for_each(|entry| index.entry((&entry.token, entry.name())).or_default().push(entry));
     index
 }
@@ -183,19 +189,19 @@ impl Plan {
         for (address, resource, instance) in source.instances.iter().filter(|(address, ..)| !selected.contains(address))
         {
             // Any resource can hold a copy of another's secret, so all secrets must be known before the conversion.
-            console.secrets.add_marked(&sensitivity::without_schema(instance));
+            console.secrets.add_marked(&sensitivity::mark_without_schema(instance));
             if recorded.contains(&address.block_address())
-                && destination.has_name(name_in(&source.destination(address)))
+                && destination.has_name(urn_name(&source.destination(address)))
             {
                 let earlier = plan.decode(source, address, resource, instance, &mut Report::default(), console).await;
                 decoded.extend(earlier.map(|resource| (Resource { is_selected: false, ..resource }, *instance)));
             }
         }
         let data = source.state.resources.iter().filter(|resource| !resource.is_managed()).flat_map(|it| &it.instances);
-        data.for_each(|instance| console.secrets.add_marked(&sensitivity::without_schema(instance)));
+        data.for_each(|instance| console.secrets.add_marked(&sensitivity::mark_without_schema(instance)));
         let (secrets, total, mut recorded) = (console.secrets.long(), decoded.len(), Vec::new());
         for (done, (mut resource, instance)) in decoded.into_iter().enumerate() {
-            console.converted(done, total);
+            console.report_progress(done, total);
             let (address, mut ignored) = (resource.address.clone(), Report::default());
             let report = if resource.is_selected { &mut *report } else { &mut ignored };
             let converted = resource.convert(source, instance, &secrets, report, console).await;
@@ -208,7 +214,7 @@ impl Plan {
             }
         }
         plan.sort(source, &recorded, report);
-        report.rows = plan.selected().map(row).collect();
+        report.rows = plan.selected().map(report_row).collect();
         Ok(plan)
     }
 
@@ -231,7 +237,8 @@ impl Plan {
             let config = root(&settings.values, names, Origin::Program).0;
             console.secrets.add_marked(&config);
             for (name, value) in config.as_entries().into_iter().flatten() {
-                let problem = stranded_path(name, value, source.workspace.folder, &source.options.pulumi_folder);
+                let problem =
+                    describe_unreachable_path(name, value, source.workspace.folder, &source.options.pulumi_folder);
                 report
                     .warnings
                     .extend(problem.map(|problem| format!("`{name}` of the provider {} {problem}", block.title())));
@@ -266,15 +273,16 @@ impl Plan {
         let tokens = &package.converter.package().package.names;
         let token = Arc::clone(tokens.token(ComponentKind::Resource, &address.type_name).ok_or_else(missing)?);
         let destination = source.destination(address);
-        let converter = package.converter.resource(&token, name_in(&destination))?.ok_or_else(missing)?;
+        let converter = package.converter.resource(&token, urn_name(&destination))?.ok_or_else(missing)?;
 
         let (value, schema_version) = converter.decode(instance.schema_version, attributes).await?;
         let value = sensitivity::mark(value, &instance.sensitive_attributes);
         console.secrets.add(converter.block()?, &value);
         let tainted = instance.status.as_deref() == Some(TAINTED);
-        let terraform = TerraformObject { value, kept: Kept { schema_version, ..instance.kept()? }, tainted };
+        let terraform =
+            TerraformObject { value, kept: StateMetadata { schema_version, ..instance.metadata()? }, tainted };
         let (names, body) = (converter.names(), source.configuration.resource(address));
-        let mut lifecycle = body.map(Lifecycle::of).unwrap_or_default();
+        let mut lifecycle = body.map(Lifecycle::from_resource).unwrap_or_default();
         lifecycle.create_before_destroy |= source.created_first.contains(&address.block_address());
         // OpenTofu records `destroy = false`, so that it also applies after the block is removed.
         lifecycle.retains |= instance.other.get("skip_destroy").is_some_and(|flag| *flag == true);
@@ -313,7 +321,7 @@ impl Plan {
         if let Some(known) = self.providers.iter().position(|provider| provider.block == block) {
             return Ok(known);
         }
-        let package = self.packages.of(&block.source, source, report, console).await?;
+        let package = self.packages.get_or_load(&block.source, source, report, console).await?;
         self.providers.push(Provider { package, block, settings: Settings::default() });
         Ok(self.providers.len() - 1)
     }
@@ -332,7 +340,7 @@ impl Plan {
     }
 }
 
-fn row(resource: &Resource) -> Row {
+fn report_row(resource: &Resource) -> Row {
     let options = [
         (resource.terraform.tainted, "tainted"),
         (resource.lifecycle.prevent_destroy, "protect"),

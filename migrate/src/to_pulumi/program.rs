@@ -5,23 +5,23 @@ use std::collections::{BTreeSet, HashSet};
 use denobridge_core::well_known::PROVIDER_PREFIX;
 use denobridge_pulumi::property_value::PropertyMap;
 
-use super::existing::ExistingProgram;
+use super::existing_program::ExistingProgram;
 use super::expressions::{Owner, Writer};
 use super::identifiers;
 use super::packages::Package;
 use super::plan::{Plan, Resource};
 use super::references::References;
 use super::source::Source;
-use super::variables::{Variable, shape_of};
+use super::variables::{Variable, field_shape};
 use crate::address::{Address, Module, Target};
 use crate::console::Console;
 use crate::program::{Declaration, Import, Language, Program, ROOT_SECTION};
 use crate::report::Report;
 use crate::terraform::configuration::Configuration;
-use crate::terraform::syntax::{blocks, without_interpolation};
+use crate::terraform::syntax::{blocks, strip_interpolation};
 
 /// A program, and the configuration that it needs.
-pub(super) struct Generated {
+pub(super) struct GeneratedProgram {
     pub program: Program,
     pub variables: Vec<Variable>,
 }
@@ -34,15 +34,17 @@ pub(super) fn generate(
     language: &Language,
     report: &mut Report,
     console: &Console,
-) -> Generated {
-    let (existing, mut identifiers) = (ExistingProgram::read(&source.options.pulumi_folder), identifiers::available());
+) -> GeneratedProgram {
+    let (existing, mut identifiers) =
+        (ExistingProgram::read(&source.options.pulumi_folder), identifiers::reserved_identifiers());
     let import = |package: &Package| {
         let identifier = identifiers.unique(&language.identifier(package.name()));
         Import { package: package.name().to_owned(), identifier }
     };
     let mut program = Program { imports: plan.packages.all.iter().map(import).collect(), ..Program::default() };
     existing.identifiers().for_each(|identifier| identifiers.reserve(identifier));
-    let names = identifiers::of_resources(&plan.resources, &source.addresses, (language, &existing), &mut identifiers);
+    let names =
+        identifiers::resource_identifiers(&plan.resources, &source.addresses, (language, &existing), &mut identifiers);
     let mut inputs: Vec<PropertyMap> =
         plan.resources.iter_mut().map(|it| std::mem::take(&mut it.pulumi.inputs)).collect();
 
@@ -71,7 +73,7 @@ pub(super) fn generate(
             {
                 let key = format!("{}:{}", package.name(), field.pulumi);
                 let mut variable =
-                    Variable::new(key, value, shape_of(field), "a setting of the default provider".to_owned());
+                    Variable::new(key, value, field_shape(field), "a setting of the default provider".to_owned());
                 variable.is_provider_setting = true;
                 variable.is_secret |= variable.value.as_ref().is_some_and(|text| writer.secrets.contains(text));
                 writer.configuration.variables.push(variable);
@@ -101,13 +103,16 @@ pub(super) fn generate(
         }
         let properties = writer.properties(resource.converter.names(), inputs, |_| false);
         let listed =
-            ancestry.add(index, &writer.owner, &written_dependencies(&resource.address, &source.configuration));
+            ancestry.add(index, &writer.owner, &declared_dependencies(&resource.address, &source.configuration));
         for field in writer.owner.frozen.iter().filter_map(|name| resource.converter.names().by_pulumi(name)) {
             let warning = "these arguments are computed from other resources, but the program has their current values";
-            report.warn_about(format!("{}.{}", resource.address.block_address(), field.terraform), warning.to_owned());
+            report.warn_for_resource(
+                format!("{}.{}", resource.address.block_address(), field.terraform),
+                warning.to_owned(),
+            );
         }
         program.declarations.push(Declaration {
-            section: resource.address.module.in_state().unwrap_or_else(|| ROOT_SECTION.to_owned()),
+            section: resource.address.module.to_state_syntax().unwrap_or_else(|| ROOT_SECTION.to_owned()),
             identifier,
             name: resource.name().to_owned(),
             package: providers[resource.provider].package,
@@ -123,11 +128,14 @@ pub(super) fn generate(
     let configuration = writer.configuration;
     resources.iter_mut().zip(inputs).for_each(|(resource, inputs)| resource.pulumi.inputs = inputs);
     references.into_iter().for_each(|(index, referenced)| resources[index].references = referenced);
-    Generated { program: Program { inputs: configuration.inputs, ..program }, variables: configuration.variables }
+    GeneratedProgram {
+        program: Program { inputs: configuration.inputs, ..program },
+        variables: configuration.variables,
+    }
 }
 
 /// The `depends_on` entries of a resource and of the module calls around it.
-fn written_dependencies(address: &Address, configuration: &Configuration) -> Vec<Target> {
+fn declared_dependencies(address: &Address, configuration: &Configuration) -> Vec<Target> {
     let steps = &address.module.0;
     let calls = steps.iter().enumerate().filter_map(|(depth, call)| {
         let module = Module(steps[..depth].to_vec());
@@ -136,7 +144,7 @@ fn written_dependencies(address: &Address, configuration: &Configuration) -> Vec
     let own = configuration.resource(address).map(|body| (body, address.module.clone()));
     let targets = calls.chain(own).flat_map(|(body, module)| {
         let entries = blocks(&body["depends_on"]).filter_map(|entry| entry.as_str());
-        entries.filter_map(move |entry| Target::parse(&format!("{module}{}", without_interpolation(entry))))
+        entries.filter_map(move |entry| Target::parse(&format!("{module}{}", strip_interpolation(entry))))
     });
     targets.collect()
 }

@@ -17,7 +17,7 @@ use crate::program::Access;
 use crate::terraform::origins::{Origins, Reference, Selector};
 
 /// The most values of one reference that a string is searched for. Beyond that, the string stays a literal.
-const MAX_SEARCHED: usize = 1000;
+const MAX_SEARCHED_VALUES: usize = 1000;
 
 /// A part of a resource's outputs.
 #[derive(Clone)]
@@ -40,12 +40,12 @@ pub(super) struct References<'p> {
     values: HashMap<Reference, Values>,
 }
 
-fn text_of(value: &PropertyValue) -> String {
+fn value_text(value: &PropertyValue) -> String {
     json::encode_value(&value.without_secrets()).to_string()
 }
 
 /// The text of an integer that every language prints in the same way.
-fn digits_of(value: &PropertyValue) -> Option<String> {
+fn integer_text(value: &PropertyValue) -> Option<String> {
     let PropertyValue::Number(number) = value else { return None };
     (number.fract() == 0.0 && number.abs() < 1e15).then(|| number.to_string())
 }
@@ -65,7 +65,7 @@ impl<'p> References<'p> {
         if let Some(&exact) = self.by_address.get(pattern) {
             return vec![exact];
         }
-        let (target, block) = (Target::of(pattern), self.by_block.get(&pattern.block_address()));
+        let (target, block) = (Target::from_pattern(pattern), self.by_block.get(&pattern.block_address()));
         block.into_iter().flatten().copied().filter(|index| target.selects(&self.resources[*index].address)).collect()
     }
 
@@ -91,7 +91,7 @@ impl<'p> References<'p> {
     }
 
     /// The output that the whole `value` of the resource `user` comes from.
-    pub fn whole(&mut self, user: usize, origins: &Origins, value: &PropertyValue) -> Option<Link> {
+    pub fn find_exact(&mut self, user: usize, origins: &Origins, value: &PropertyValue) -> Option<Link> {
         if origins.references.is_empty() {
             return None;
         }
@@ -103,7 +103,7 @@ impl<'p> References<'p> {
         let link = |reference| {
             let values = self.values(reference);
             // Terraform converts a number for an argument that is a string.
-            let digits = || values.get(encoded.as_str()?).filter(|(value, _)| digits_of(value).is_some());
+            let digits = || values.get(encoded.as_str()?).filter(|(value, _)| integer_text(value).is_some());
             let (is_digits, (_, links)) =
                 values.get(&text).map(|it| (false, it)).or_else(|| Some((true, digits()?)))?;
             Some(Link { is_digits, ..Self::closest(resources, user, links)? })
@@ -113,7 +113,7 @@ impl<'p> References<'p> {
 
     /// The outputs inside a computed string, in ascending order. If the string `is_ordered` like its expression, the order
     /// tells outputs with the same value apart.
-    pub fn inside(
+    pub fn find_embedded(
         &mut self,
         user: usize,
         origins: &Origins,
@@ -123,8 +123,8 @@ impl<'p> References<'p> {
         let (resources, mut candidates) = (self.resources, BTreeMap::<String, Vec<Link>>::new());
         for reference in &origins.parts {
             let values = self.values(reference);
-            for (value, links) in values.values().filter(|_| values.len() <= MAX_SEARCHED) {
-                let digits = digits_of(value);
+            for (value, links) in values.values().filter(|_| values.len() <= MAX_SEARCHED_VALUES) {
+                let digits = integer_text(value);
                 let part = if let PropertyValue::String(part) = value { Some(part) } else { digits.as_ref() };
                 let Some(part) = part.filter(|part| !part.is_empty() && text.contains(*part)) else { continue };
                 if origins.fragments.iter().all(|fragment| occurrences(fragment, part).next().is_none()) {
@@ -212,7 +212,7 @@ fn collect(value: &PropertyValue, shape: &Shape, path: &[Selector], mut link: Li
         // The input and output types of objects differ.
         (PropertyValue::Null, ..) | (_, Shape::Object(_), _) => {}
         (plain, _, [] | [Selector::Everything]) if !matches!(element, Shape::Object(_)) => {
-            values.entry(text_of(plain)).or_insert_with(|| (plain.without_secrets(), Vec::new())).1.push(link);
+            values.entry(value_text(plain)).or_insert_with(|| (plain.without_secrets(), Vec::new())).1.push(link);
         }
         (PropertyValue::Object(entries), _, [selector, ..]) => {
             let is_selected = |key: &String| *selector == Selector::Any || *selector == Selector::Name(key.clone());

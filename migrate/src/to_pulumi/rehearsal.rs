@@ -2,14 +2,14 @@
 
 use std::collections::HashMap;
 
-use super::entries::Placed;
+use super::entries::PlacedEntries;
 use super::plan::{Plan, Resource};
 use crate::Result;
 use crate::console::Console;
 use crate::pulumi::deployment::Deployment;
-use crate::pulumi::scratch::Scratch;
+use crate::pulumi::scratch::ScratchBackend;
 use crate::pulumi::{Settings, Stack, Step};
-use crate::rehearsal::{Change, can_agree, ensure_unchanged};
+use crate::rehearsal::{Change, ensure_unchanged, values_may_match};
 use crate::terraform::Workspace;
 
 const STACK_REFERENCE: &str = "::pulumi:pulumi:StackReference::";
@@ -18,7 +18,7 @@ pub(super) struct Rehearsal<'a> {
     pub plan: &'a Plan,
     pub stack: &'a Stack<'a>,
     pub project: &'a str,
-    pub placed: &'a Placed,
+    pub placed: &'a PlacedEntries,
 }
 
 impl Rehearsal<'_> {
@@ -34,10 +34,10 @@ impl Rehearsal<'_> {
         settings: &Settings,
         earlier: &[Step],
     ) -> Result<Vec<Step>> {
-        let scratch = Scratch::new()?;
+        let scratch = ScratchBackend::new()?;
         let references = earlier.iter().filter(|step| step.urn.contains(STACK_REFERENCE));
         for name in references.filter_map(|step| step.new_state.as_ref()?.inputs.get("name")?.as_str()) {
-            scratch.add_referenced(self.stack, self.project, name).await?;
+            scratch.add_referenced_stack(self.stack, self.project, name).await?;
         }
         deployment.add(self.placed.entries.clone())?;
         scratch.add(self.project, self.stack.short_name(), &deployment)?;
@@ -69,7 +69,7 @@ impl Rehearsal<'_> {
             let translate = |name: &str| Some(resource.converter.names().by_pulumi(name)?.terraform.to_string());
             let planned = planned.get(resource.address.to_string().as_str());
             let agrees = |planned: &Change, name: &String| {
-                translate(name).is_none_or(|attribute| can_agree(&change.after[name], planned, &attribute))
+                translate(name).is_none_or(|attribute| values_may_match(&change.after[name], planned, &attribute))
             };
             let is_shown = |it: &&Change| {
                 change.is_part_of(it, translate) && change.properties.iter().all(|name| agrees(it, name))

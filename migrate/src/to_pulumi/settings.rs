@@ -17,8 +17,10 @@ use crate::report::Report;
 use crate::terraform::Workspace;
 use crate::terraform::origins::{Selector, Tracer};
 use crate::terraform::state::ProviderBlock;
-use crate::terraform::syntax::{argument_source, blocks, dynamic_blocks, literal_string, source, source_of};
-use crate::terraform::variables::{Evaluated, Variables};
+use crate::terraform::syntax::{
+    argument_source, blocks, dynamic_blocks, expression_source, literal_string, to_native_syntax,
+};
+use crate::terraform::variables::{EvaluatedValue, Variables};
 
 /// The lines of a failure to show. A crash is followed by a long stack trace.
 const ERROR_LINES: usize = 4;
@@ -35,7 +37,7 @@ pub(super) struct Settings {
 }
 
 /// Returns the value of an expression in native syntax.
-type Evaluate<'e> = dyn FnMut(&str) -> Option<Evaluated> + 'e;
+type Evaluate<'e> = dyn FnMut(&str) -> Option<EvaluatedValue> + 'e;
 
 pub(super) struct Evaluator<'a> {
     pub workspace: &'a Workspace<'a>,
@@ -44,7 +46,7 @@ pub(super) struct Evaluator<'a> {
 }
 
 /// An expression of a provider block, as seen from the root module.
-struct Rooted {
+struct RootExpression {
     source: String,
     is_credential: bool,
 }
@@ -63,11 +65,12 @@ impl Evaluator<'_> {
             for field in names.fields() {
                 let mut collect = |source: &str| {
                     settings.computed.insert(field.pulumi.to_string());
-                    let rooted = self.rooted(block, &field.terraform, source, &mut settings.uses_variables, report);
+                    let rooted =
+                        self.to_root_expression(block, &field.terraform, source, &mut settings.uses_variables, report);
                     expressions.extend(rooted.map(|rooted| ((index, source.to_owned()), rooted)));
                     None
                 };
-                self.tracer.configuration.provider(block).and_then(|body| argument(field, body, &mut collect));
+                self.tracer.configuration.provider(block).and_then(|body| evaluate_argument(field, body, &mut collect));
             }
             all.push(settings);
         }
@@ -82,17 +85,19 @@ impl Evaluator<'_> {
         for (index, ((block, names), settings)) in providers.iter().zip(&mut all).enumerate() {
             let mut look_up = |source: &str| {
                 let (evaluated, rooted) = values.get(&(index, source.to_owned()))?;
-                evaluated.clone().map(|it| Evaluated { is_sensitive: it.is_sensitive || rooted.is_credential, ..it })
+                evaluated
+                    .clone()
+                    .map(|it| EvaluatedValue { is_sensitive: it.is_sensitive || rooted.is_credential, ..it })
             };
             if let Some(body) = self.tracer.configuration.provider(block) {
-                settings.values = outputs::root(&object(names, body, &mut look_up), names);
+                settings.values = outputs::root(&evaluate_object(names, body, &mut look_up), names);
             }
         }
         all
     }
 
     /// One expression can crash the console, so after a failure each is evaluated by itself.
-    async fn evaluate(&self, sources: &[&str], report: &mut Report, console: &Console) -> Vec<Option<Evaluated>> {
+    async fn evaluate(&self, sources: &[&str], report: &mut Report, console: &Console) -> Vec<Option<EvaluatedValue>> {
         if let Ok(all) = self.workspace.evaluate(sources).await {
             return all;
         }
@@ -100,8 +105,13 @@ impl Evaluator<'_> {
         for source in sources {
             all.push(self.workspace.evaluate(&[source]).await.map_or_else(
                 |error| {
-                    let reason =
-                        console.redacted(&error).to_string().lines().take(ERROR_LINES).collect::<Vec<_>>().join("\n");
+                    let reason = console
+                        .redact_error(&error)
+                        .to_string()
+                        .lines()
+                        .take(ERROR_LINES)
+                        .collect::<Vec<_>>()
+                        .join("\n");
                     report.warn(format!("a provider setting was not evaluated. {reason}"));
                     None
                 },
@@ -112,14 +122,14 @@ impl Evaluator<'_> {
     }
 
     /// Returns `None` if the console cannot evaluate the expression, or could use the wrong variable file.
-    fn rooted(
+    fn to_root_expression(
         &self,
         block: &ProviderBlock,
         setting: &str,
         source: &str,
         uses_variables: &mut bool,
         report: &mut Report,
-    ) -> Option<Rooted> {
+    ) -> Option<RootExpression> {
         let (mut module, mut source) = (block.module.clone(), source.to_owned());
         if let Some(Key::Name(key)) = block.key.as_ref().filter(|_| source.contains("each")) {
             let (all, key) = (argument_source(self.tracer.configuration.provider(block)?, "for_each"), quoted(key));
@@ -131,7 +141,7 @@ impl Evaluator<'_> {
             let (name, configuration) = (source.strip_prefix("var.")?, self.tracer.configuration);
             let passed = configuration.block(&module, &format!("module.{}", call.name))?.argument(name);
             let child = Module([module.0.clone(), vec![call]].concat());
-            source = source_of(passed.or_else(|| configuration.block(&child, &source)?.argument("default"))?);
+            source = expression_source(passed.or_else(|| configuration.block(&child, &source)?.argument("default"))?);
         }
         let expression = parse_expr(&source).ok().filter(|_| !source.contains('\n'))?;
         let origins = self.tracer.expression(&module, &expression, &[Selector::Everything]);
@@ -148,27 +158,29 @@ impl Evaluator<'_> {
                 .warn(format!("{subject} comes from a resource or data source, but only its current value is copied"));
         }
         *uses_variables |= !origins.variables.is_empty();
-        Some(Rooted { is_credential: origins.variables.iter().any(|name| is_credential(name)), source })
+        Some(RootExpression { is_credential: origins.variables.iter().any(|name| is_credential(name)), source })
     }
 }
 
-fn object(names: &ObjectNames, body: &Json, evaluate: &mut Evaluate<'_>) -> Value {
+fn evaluate_object(names: &ObjectNames, body: &Json, evaluate: &mut Evaluate<'_>) -> Value {
     Value::object(
-        names.fields().filter_map(|field| Some((Arc::clone(&field.terraform), argument(field, body, evaluate)?))),
+        names
+            .fields()
+            .filter_map(|field| Some((Arc::clone(&field.terraform), evaluate_argument(field, body, evaluate)?))),
     )
 }
 
-fn argument(field: &Field, body: &Json, evaluate: &mut Evaluate<'_>) -> Option<Value> {
+fn evaluate_argument(field: &Field, body: &Json, evaluate: &mut Evaluate<'_>) -> Option<Value> {
     let name = &*field.terraform;
     let value = match dynamic_blocks(body).any(|(label, _)| label == name) {
-        true => computed(&argument_source(body, name), &field.shape, evaluate),
-        false => literal(body.get(name)?, &field.shape, evaluate),
+        true => evaluate_expression(&argument_source(body, name), &field.shape, evaluate),
+        false => evaluate_json(body.get(name)?, &field.shape, evaluate),
     };
-    Some(marked_by_name(name, value, &field.shape))
+    Some(mark_credentials(name, value, &field.shape))
 }
 
 /// Many providers do not declare their credentials as sensitive.
-fn marked_by_name(name: &str, value: Value, shape: &Shape) -> Value {
+fn mark_credentials(name: &str, value: Value, shape: &Shape) -> Value {
     let is_text = value.as_str().is_some() || (*shape == Shape::String && !value.is_null());
     let has_password = value
         .as_str()
@@ -178,14 +190,14 @@ fn marked_by_name(name: &str, value: Value, shape: &Shape) -> Value {
     value.with_marks(if is_secret { Marks::SECRET } else { Marks::NONE })
 }
 
-fn computed(source: &str, shape: &Shape, evaluate: &mut Evaluate<'_>) -> Value {
-    let Some(Evaluated { value, is_sensitive }) = evaluate(source) else { return Value::unknown(Type::Dynamic) };
+fn evaluate_expression(source: &str, shape: &Shape, evaluate: &mut Evaluate<'_>) -> Value {
+    let Some(EvaluatedValue { value, is_sensitive }) = evaluate(source) else { return Value::unknown(Type::Dynamic) };
     let marks = if is_sensitive && !value.is_null() { Marks::SECRET } else { Marks::NONE };
     convert(&value, shape, None).with_marks(marks)
 }
 
 /// The value of an argument in JSON syntax. An expression that `evaluate` has no value for is unknown.
-pub(super) fn literal(written: &Json, shape: &Shape, evaluate: &mut Evaluate<'_>) -> Value {
+pub(super) fn evaluate_json(written: &Json, shape: &Shape, evaluate: &mut Evaluate<'_>) -> Value {
     convert(written, shape, Some(evaluate))
 }
 
@@ -195,14 +207,14 @@ fn convert(written: &Json, shape: &Shape, mut evaluate: Option<&mut Evaluate<'_>
     match (written, shape, &mut evaluate) {
         (Json::String(template), _, Some(evaluate)) => match literal_string(template) {
             Some(text) => convert(&text.into(), shape, None),
-            None => computed(&source(written), shape, evaluate),
+            None => evaluate_expression(&to_native_syntax(written), shape, evaluate),
         },
         (Json::Array(_) | Json::Object(_), Shape::Object(names), _) => match (blocks(written).next(), evaluate) {
             (None, _) => Value::null(Type::Dynamic),
-            (Some(body), Some(evaluate)) => object(names, body, evaluate),
+            (Some(body), Some(evaluate)) => evaluate_object(names, body, evaluate),
             (Some(body), None) => Value::object(names.fields().filter_map(|field| {
                 let value = convert(body.get(&*field.terraform)?, &field.shape, None);
-                Some((Arc::clone(&field.terraform), marked_by_name(&field.terraform, value, &field.shape)))
+                Some((Arc::clone(&field.terraform), mark_credentials(&field.terraform, value, &field.shape)))
             })),
         },
         (Json::Object(_), Shape::List(_) | Shape::Set(_), _) => Value::tuple([convert(written, element, evaluate)]),
@@ -210,7 +222,7 @@ fn convert(written: &Json, shape: &Shape, mut evaluate: Option<&mut Evaluate<'_>
             Value::tuple(items.iter().map(|item| convert(item, element, evaluate.as_deref_mut())))
         }
         (Json::Object(entries), ..) => Value::object(entries.iter().map(|(key, entry)| {
-            (key.as_str(), marked_by_name(key, convert(entry, element, evaluate.as_deref_mut()), element))
+            (key.as_str(), mark_credentials(key, convert(entry, element, evaluate.as_deref_mut()), element))
         })),
         // Terraform converts between primitive types, but Pulumi programs do not.
         (_, Shape::String | Shape::Number | Shape::Bool, _) => {

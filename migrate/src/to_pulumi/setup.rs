@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use denobridge_process::files::write_atomically;
 use denobridge_process::shell::Shell;
 
-use super::existing::ExistingProgram;
+use super::existing_program::ExistingProgram;
 use super::packages::Package;
 use super::plan::Plan;
-use super::program::Generated;
+use super::program::GeneratedProgram;
 use super::variables::Variable;
 use crate::console::Console;
 use crate::names::snake_case;
@@ -22,7 +22,7 @@ use crate::work_folder::{WorkFolder, scratch_folder};
 use crate::{Error, Options, Result};
 
 /// This file exists from the generation of a project until its dependencies are installed.
-const UNFINISHED: &str = "unfinished";
+const UNFINISHED_MARKER: &str = "unfinished";
 
 const PROJECT_FILE: &str = "Pulumi.yaml";
 
@@ -35,14 +35,14 @@ pub(super) struct Setup<'a> {
     pub folder: &'a WorkFolder,
     pub plan: &'a Plan,
     pub plugins: &'a [Plugin],
-    pub generated: &'a Generated,
+    pub generated: &'a GeneratedProgram,
     pub language: &'a Language,
 }
 
 impl Setup<'_> {
     /// Generates the project if there is none, and adds the missing packages. Returns whether the project is new.
-    pub async fn project(&self, console: &mut Console) -> Result<(Project, bool)> {
-        let (folder, marker) = (&self.options.pulumi_folder, self.folder.path(UNFINISHED));
+    pub async fn ensure_project(&self, console: &mut Console) -> Result<(Project, bool)> {
+        let (folder, marker) = (&self.options.pulumi_folder, self.folder.path(UNFINISHED_MARKER));
         let is_new = Project::read(folder)?.is_none();
         if is_new {
             console.step("Generating the program");
@@ -87,7 +87,8 @@ impl Setup<'_> {
         for (package, plugin) in self.plan.packages.all.iter().zip(self.plugins) {
             // YAML programs need no SDK for a package without parameters.
             let needs_sdk = plugin.parameter.is_some() || project.runtime() != "yaml";
-            let is_listed = project.lists(package.name()) || project.lists(&format!("{}-generic", package.name()));
+            let is_listed =
+                project.has_package(package.name()) || project.has_package(&format!("{}-generic", package.name()));
             if !needs_sdk || (is_listed && !package.is_extended) {
                 continue;
             }
@@ -96,7 +97,7 @@ impl Setup<'_> {
                 let add = ["pulumi", "package", "add"].into_iter().chain(arguments.iter().map(String::as_str));
                 let problem =
                     "the project has no virtual environment, so adding a package would change the Python on PATH";
-                let add = Shell::current().command(add);
+                let add = Shell::current().format_command(add);
                 return Err(
                     Error::new(problem).hint(format!("set the runtime option `virtualenv`, or run `{add}` yourself"))
                 );
@@ -120,7 +121,7 @@ impl Setup<'_> {
         let mut plugins = self.plugins.to_vec();
         for (plugin, package) in plugins.iter_mut().zip(&self.plan.packages.all) {
             if let Some(location) = &package.location {
-                plugin.parameter = plugin.parameter.take().map(|it| it.located_at(&location.to_string_lossy()));
+                plugin.parameter = plugin.parameter.take().map(|it| it.with_location(&location.to_string_lossy()));
             }
         }
         let scratch = scratch_folder()?;
@@ -132,7 +133,7 @@ impl Setup<'_> {
     }
 
     /// Creates the stack. A new project may share its name with an existing one, whose resources were not compared.
-    pub async fn empty_stack(&self, console: &mut Console) -> Result<Deployment> {
+    pub async fn create_empty_stack(&self, console: &mut Console) -> Result<Deployment> {
         let name = &self.stack.name;
         let mut deployment = self.stack.export().await?;
         if deployment.is_none() {
@@ -148,7 +149,7 @@ impl Setup<'_> {
 
     /// Sets the variables that the program reads and the settings of its default providers, and requires the user to set
     /// those without a value. A provider without its settings could use the wrong server, account or region.
-    pub async fn configuration(
+    pub async fn apply_configuration(
         &self,
         project: &Project,
         deployment: &Deployment,
@@ -161,7 +162,7 @@ impl Setup<'_> {
         let is_needed = |variable: &&Variable| match variable.package() {
             // A new setting would also apply to the resources that the stack already has.
             Some(package) => !in_use.contains(&package),
-            None => program.reads(&variable.key) || (variable.is_provider_setting && !self.options.verify),
+            None => program.reads_key(&variable.key) || (variable.is_provider_setting && !self.options.verify),
         };
         let is_outdated = |variable: &&Variable| {
             let values = settings.get(&variable.qualified_key(&project.name)).zip(variable.value.as_ref());
@@ -176,7 +177,7 @@ impl Setup<'_> {
         let mut missing = Vec::new();
         for variable in &unset {
             let Some(value) = &variable.value else {
-                missing.push(self.request(variable));
+                missing.push(self.set_command(variable));
                 continue;
             };
             console.step(&format!("Setting {}", variable.key));
@@ -195,7 +196,7 @@ impl Setup<'_> {
     }
 
     /// The command that sets a variable, on a new line. It prompts for a secret.
-    fn request(&self, Variable { key, kind, is_secret, value, example, .. }: &Variable) -> String {
+    fn set_command(&self, Variable { key, kind, is_secret, value, example, .. }: &Variable) -> String {
         let words = if *is_secret { ["--secret", key] } else { [key.as_str(), value.as_ref().unwrap_or(example)] };
         let command = self.stack.command_line(["config", "set"].into_iter().chain(words));
         let shows_example = *is_secret && *kind != Kind::String && value.is_none();
@@ -206,9 +207,9 @@ impl Setup<'_> {
     }
 
     /// The error for configuration keys that differ from the `provider` blocks.
-    pub fn unmatched_settings(&self, keys: &BTreeSet<String>) -> Error {
+    pub fn settings_mismatch_error(&self, keys: &BTreeSet<String>) -> Error {
         let variables = self.generated.variables.iter().filter(|variable| keys.contains(&variable.key));
-        let commands: String = variables.map(|variable| self.request(variable)).collect();
+        let commands: String = variables.map(|variable| self.set_command(variable)).collect();
         let problem =
             "no state was written, because the stack's default provider lacks these settings of the `provider` block";
         Error::new(format!("{problem}:{commands}")).hint(
@@ -218,7 +219,7 @@ impl Setup<'_> {
     }
 
     /// Generates code for the user to merge into an existing program, and returns the error that says so.
-    pub async fn offer_code(&self, project: &Project, undeclared: &[String]) -> Result<Error> {
+    pub async fn write_code_to_merge(&self, project: &Project, undeclared: &[String]) -> Result<Error> {
         let folder = self.folder.path("program");
         if folder.exists() {
             std::fs::remove_dir_all(&folder).map_err(Error::io("remove", &folder))?;

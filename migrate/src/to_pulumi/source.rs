@@ -13,7 +13,7 @@ use crate::terraform::state::{Instance, Resource, State};
 use crate::terraform::variables::Variables;
 use crate::{Error, Host, Options, Result};
 
-type Stored<'a> = (Address, &'a Resource, &'a Instance);
+type StoredInstance<'a> = (Address, &'a Resource, &'a Instance);
 
 /// Everything that the conversion of an instance reads.
 pub(super) struct Source<'a> {
@@ -26,7 +26,7 @@ pub(super) struct Source<'a> {
     pub variables: Variables,
     pub names: NameMap,
     /// One object for each address.
-    pub instances: Vec<Stored<'a>>,
+    pub instances: Vec<StoredInstance<'a>>,
     pub addresses: Vec<Address>,
     pub deposed: HashSet<Address>,
     /// The blocks with `create_before_destroy`, which Terraform extends to their dependencies.
@@ -52,7 +52,7 @@ impl<'a> Source<'a> {
         let mut created_first = HashSet::new();
         for (address, _, instance) in &instances {
             let is_written =
-                || configuration.resource(address).is_some_and(|it| Lifecycle::of(it).create_before_destroy);
+                || configuration.resource(address).is_some_and(|it| Lifecycle::from_resource(it).create_before_destroy);
             if instance.create_before_destroy || is_written() {
                 created_first.extend(instance.dependencies.iter().cloned().chain([address.block_address()]));
             }
@@ -94,7 +94,7 @@ impl<'a> Source<'a> {
     }
 
     /// The instances that the targets select.
-    pub fn selected(&self) -> Result<Vec<&Stored<'a>>> {
+    pub fn selected(&self) -> Result<Vec<&StoredInstance<'a>>> {
         if self.instances.is_empty() {
             return Err(Error::new(format!(
                 "the Terraform workspace in {} has no resources",
@@ -112,8 +112,8 @@ impl<'a> Source<'a> {
     }
 
     /// The resource types of a provider in the whole workspace, which later stages need too.
-    pub fn types_of(&self, provider: &str) -> BTreeSet<&str> {
-        let uses = |(_, resource, instance): &&Stored<'_>| {
+    pub fn resource_types(&self, provider: &str) -> BTreeSet<&str> {
+        let uses = |(_, resource, instance): &&StoredInstance<'_>| {
             resource.provider_of(instance).is_some_and(|it| it.source == provider)
         };
         let firsts = self.instances.chunk_by(|(_, a, _), (_, b, _)| std::ptr::eq(*a, *b)).map(|all| &all[0]);

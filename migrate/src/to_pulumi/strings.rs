@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 
 use super::expressions::{Position, Writer};
 use super::references::Link;
-use crate::portability::{SHORT_DOCUMENT, json_document};
+use crate::portability::{MAX_INLINE_JSON_LENGTH, parse_json_document};
 use crate::program::Expression;
 use crate::terraform::origins::Origins;
 
@@ -44,7 +44,7 @@ impl Writer<'_> {
         let decoded = String::from_utf8(STANDARD.decode(text).ok().filter(|_| is_only_use)?).ok()?;
         let at = &mut at.clone();
         at.is_secret |= self.secrets.contains(text);
-        let argument = match self.references.whole(user, plain, &decoded.as_str().into()) {
+        let argument = match self.references.find_exact(user, plain, &decoded.as_str().into()) {
             Some(link) => self.reference(link, at),
             None if plain.references.is_empty() => self.computed_string(&decoded, plain, at),
             None => return None,
@@ -53,15 +53,16 @@ impl Writer<'_> {
     }
 
     pub(super) fn computed_string(&mut self, text: &str, origins: &Origins, at: &Position) -> Expression {
-        let document = json_document(text);
+        let document = parse_json_document(text);
         let mut searched = String::new();
         match &document {
-            Some(document) => strings_in(document, &mut searched),
+            Some(document) => collect_strings(document, &mut searched),
             None => searched.push_str(text),
         }
         let user = self.owner.resource;
-        let links =
-            user.map(|user| self.references.inside(user, origins, &searched, document.is_none())).unwrap_or_default();
+        let links = user
+            .map(|user| self.references.find_embedded(user, origins, &searched, document.is_none()))
+            .unwrap_or_default();
         self.depend_on_parts(origins, &links.iter().map(|(_, link)| link.resource).collect::<Vec<_>>(), at);
 
         let (is_secret, has_secret_link) =
@@ -76,7 +77,7 @@ impl Writer<'_> {
         public.sort_by_key(|literal| Reverse(literal.len()));
         let has_links = !links.is_empty();
         let mut remainder = Remainder { offset: 0, links: links.into(), public: is_secret.then_some(public) };
-        let whole = match document.filter(|_| has_links || text.len() > SHORT_DOCUMENT) {
+        let whole = match document.filter(|_| has_links || text.len() > MAX_INLINE_JSON_LENGTH) {
             Some(document) if has_public_structure(&document, &remainder) => {
                 Expression::Json(Box::new(self.json(&document, &mut remainder, at)))
             }
@@ -121,7 +122,7 @@ impl Writer<'_> {
             Json::Array(items) => Expression::List(items.iter().map(|item| self.json(item, remainder, at)).collect()),
             Json::Object(entries) => {
                 let entry = |(key, entry): (&String, _)| {
-                    (key.clone(), self.json(entry, remainder, &at.then(&format!(".{key}"), [])))
+                    (key.clone(), self.json(entry, remainder, &at.child(&format!(".{key}"), [])))
                 };
                 Expression::Map(entries.iter().map(entry).collect())
             }
@@ -133,11 +134,11 @@ impl Writer<'_> {
     }
 }
 
-fn strings_in(value: &Json, out: &mut String) {
+fn collect_strings(value: &Json, out: &mut String) {
     match value {
         Json::String(text) => out.extend([text, "\0"]),
-        Json::Array(items) => items.iter().for_each(|item| strings_in(item, out)),
-        Json::Object(entries) => entries.values().for_each(|entry| strings_in(entry, out)),
+        Json::Array(items) => items.iter().for_each(|item| collect_strings(item, out)),
+        Json::Object(entries) => entries.values().for_each(|entry| collect_strings(entry, out)),
         _ => {}
     }
 }

@@ -19,11 +19,11 @@ use crate::console::Console;
 use crate::rehearsal::Change;
 use crate::report::Report;
 use crate::terraform::origins::{Origins, Selector};
-use crate::terraform::scratch::Scratch;
+use crate::terraform::scratch::ScratchBackend;
 use crate::terraform::state::Instance;
 
 /// An argument that has a stored value, but may be null.
-struct Doubt {
+struct NullCandidate {
     field: Field,
     origins: Origins,
     /// The expression has a null branch, and no other branch that evidently gives the stored value.
@@ -37,8 +37,10 @@ pub(super) async fn find(
     report: &mut Report,
     console: &mut Console,
 ) {
-    let mut doubtful: Vec<_> =
-        decoded.iter_mut().map(|(resource, instance)| (doubts(resource, source), resource, *instance)).collect();
+    let mut doubtful: Vec<_> = decoded
+        .iter_mut()
+        .map(|(resource, instance)| (null_candidates(resource, source), resource, *instance))
+        .collect();
     doubtful.retain(|(doubts, ..)| !doubts.is_empty());
     let addresses: HashSet<_> = doubtful.iter().map(|(_, resource, _)| resource.address.clone()).collect();
     let blocks: BTreeSet<_> = addresses.iter().map(Address::block_address).collect();
@@ -52,7 +54,7 @@ pub(super) async fn find(
     for (doubts, resource, instance) in doubtful {
         let planned = created.get(resource.address.to_string().as_str());
         let has_new_parent = instance.dependencies.iter().any(|block| blocks.contains(block));
-        for Doubt { field, origins, is_suspicious } in doubts {
+        for NullCandidate { field, origins, is_suspicious } in doubts {
             let subject = format!("{}.{}", resource.address.block_address(), field.terraform);
             match planned.map(|change| change.unknown.iter().any(|name| **name == *field.terraform)) {
                 Some(false) => {}
@@ -60,14 +62,14 @@ pub(super) async fn find(
                 Some(true) if !(has_new_parent && origins.reads_state) => {
                     resource.unset.push(field.pulumi.to_string());
                     if origins.variables.iter().any(|name| !source.variables.loaded.contains(name)) {
-                        report.warn_about(
+                        report.warn_for_resource(
                             subject,
                             "these arguments are omitted, because they are null with the variables' defaults".into(),
                         );
                     }
                 }
                 _ if is_suspicious => {
-                    report.warn_about(
+                    report.warn_for_resource(
                         subject,
                         "these arguments may be null, but the program has their stored values".into(),
                     );
@@ -78,7 +80,7 @@ pub(super) async fn find(
     }
 }
 
-fn doubts(resource: &Resource, source: &Source<'_>) -> Vec<Doubt> {
+fn null_candidates(resource: &Resource, source: &Source<'_>) -> Vec<NullCandidate> {
     let settable = resource.converter.settable(&resource.terraform.value);
     let doubt = |field: &Field| {
         let value = settable.get(&*field.pulumi)?;
@@ -89,7 +91,7 @@ fn doubts(resource: &Resource, source: &Source<'_>) -> Vec<Doubt> {
         let stored = Some(json::encode_value(value.plain())).filter(|stored| *stored != json!([]));
         let is_explained = !origins.references.is_empty() || stored.is_some_and(|it| origins.constants.contains(&it));
         let may_be_null = has_null || (origins.is_open && !origins.variables.is_empty());
-        (may_be_null && !is_unset(field, value, &origins)).then(|| Doubt {
+        (may_be_null && !is_unset(field, value, &origins)).then(|| NullCandidate {
             field: field.clone(),
             is_suspicious: has_null && !is_explained,
             origins,
@@ -111,9 +113,12 @@ async fn plan_creation(
     instances: &HashSet<Address>,
     blocks: &BTreeSet<String>,
 ) -> Result<Vec<Change>> {
-    let scratch =
-        Scratch::new(&source.workspace, &source.state.without(instances)?, source.configuration.has_encryption())
-            .await?;
+    let scratch = ScratchBackend::new(
+        &source.workspace,
+        &source.state.to_json_without(instances)?,
+        source.configuration.has_encryption(),
+    )
+    .await?;
     let flags: Vec<_> =
         blocks.iter().map(|block| format!("-target={block}")).chain(["-refresh=false".to_owned()]).collect();
     scratch.plan(&flags).await

@@ -73,7 +73,7 @@ impl Display for Variable {
 }
 
 /// The shape of a field's value under Pulumi.
-pub(super) fn shape_of(field: &Field) -> &Shape {
+pub(super) fn field_shape(field: &Field) -> &Shape {
     field.shape.element().filter(|_| field.flattened).unwrap_or(&field.shape)
 }
 
@@ -85,7 +85,7 @@ fn example(value: &PropertyValue, shape: &Shape) -> Json {
         (PropertyValue::Array(items), _) => items.iter().map(|item| example(item, element)).collect(),
         (PropertyValue::Object(entries), Shape::Object(names)) => {
             let entry =
-                |(key, entry): (&String, _)| Some((key.clone(), example(entry, shape_of(names.by_pulumi(key)?))));
+                |(key, entry): (&String, _)| Some((key.clone(), example(entry, field_shape(names.by_pulumi(key)?))));
             entries.iter().filter_map(entry).collect()
         }
         (PropertyValue::Object(entries), _) => {
@@ -102,7 +102,7 @@ fn example(value: &PropertyValue, shape: &Shape) -> Json {
             Shape::Object(names) => {
                 let optional = names.fields().filter(|field| field.optional).take(EXAMPLE_FIELDS);
                 let fields = names.fields().filter(|field| field.required).chain(optional);
-                fields.map(|field| (field.pulumi.to_string(), placeholder(shape_of(field)))).collect()
+                fields.map(|field| (field.pulumi.to_string(), placeholder(field_shape(field)))).collect()
             }
         },
         (known, _) => json::encode_value(known),

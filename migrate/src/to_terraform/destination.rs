@@ -58,8 +58,11 @@ impl<'a> Destination<'a> {
     pub fn address(&mut self, entry: &Entry, type_name: &str) -> Result<Address> {
         let (urn, name) =
             self.flat_names.get_key_value(entry.urn.as_str()).ok_or_else(|| Error::new("it has no name"))?;
-        let flat =
-            || Address { module: Module::default(), type_name: type_name.to_owned(), resource: Step::plain(name) };
+        let flat = || Address {
+            module: Module::default(),
+            type_name: type_name.to_owned(),
+            resource: Step::without_key(name),
+        };
         let original =
             || Address::from_pulumi_name(entry.name(), type_name).filter(|it| self.configuration.declares(it));
         let mapped = self.names.address(type_name, &entry.urn, entry.name()).cloned();
@@ -80,7 +83,7 @@ impl<'a> Destination<'a> {
     }
 
     /// Whether the state has this object at `address`. Fails if it has another one there, or this one elsewhere.
-    pub async fn has(
+    pub async fn contains_object(
         &self,
         address: &Address,
         attributes: &Json,

@@ -13,11 +13,11 @@ use super::plan::{Plan, Resource};
 use super::references::{Exports, Sources};
 use crate::code::{Body, Expression, Part, explicit_dependencies, is_credential, is_identifier, traversal};
 use crate::console::Console;
-use crate::names::{Identifiers, path_ending, snake_case};
-use crate::portability::{SHORT_DOCUMENT, json_document};
+use crate::names::{Identifiers, path_suffix, snake_case};
+use crate::portability::{MAX_INLINE_JSON_LENGTH, parse_json_document};
 use crate::report::Report;
 use crate::terraform::configuration::Configuration;
-use crate::terraform::sensitivity::{inheriting, is_sensitive};
+use crate::terraform::sensitivity::{inherit_marks, is_sensitive};
 
 /// A sensitive input variable.
 pub(super) struct Variable {
@@ -74,7 +74,7 @@ impl Code {
                 for name in writer.sources.unreferenced(&writer.referenced) {
                     let warning =
                         "these arguments are computed from other resources, but the code has their current values";
-                    report.warn_about(format!("{}.{name}", resource.address), warning.to_owned());
+                    report.warn_for_resource(format!("{}.{name}", resource.address), warning.to_owned());
                 }
                 blocks.block("resource", &[&resource.address.type_name, &resource.address.resource.name], &body);
             }
@@ -174,7 +174,7 @@ impl Writer {
     fn resource(&mut self, plan: &Plan<'_>, resource: &Resource<'_>) -> Body {
         let (address, names) = (&resource.address, resource.converter.names());
         self.begin(address.to_string(), !resource.is_declared, false);
-        self.sources = Sources::of(resource, &self.positions);
+        self.sources = Sources::from_resource(resource, &self.positions);
         self.positions.insert(resource.entry.urn.clone(), self.positions.len());
         let mut body = Body::default();
         let provider = provider_reference(plan, resource.provider);
@@ -202,7 +202,7 @@ impl Writer {
             body.block("lifecycle", &[], &lifecycle);
         }
 
-        self.exports.push(Exports::of(resource));
+        self.exports.push(Exports::from_resource(resource));
         body
     }
 
@@ -220,7 +220,7 @@ impl Writer {
                 }
                 continue;
             };
-            let (name, value) = (&*field.terraform, inheriting(value, object));
+            let (name, value) = (&*field.terraform, inherit_marks(value, object));
             let path = format!("{path}{name}");
             let Source::Block(nesting) = field.source else {
                 body.attribute(name, &self.argument(field, &value, &path));
@@ -234,7 +234,7 @@ impl Writer {
             };
             for (label, block) in blocks {
                 let mut content = Body::default();
-                self.fill(&mut content, names, &inheriting(block, &value), &format!("{path}."));
+                self.fill(&mut content, names, &inherit_marks(block, &value), &format!("{path}."));
                 if nesting != Nesting::Group || !content.is_empty() {
                     body.block(name, label.as_slice(), &content);
                 }
@@ -272,8 +272,8 @@ impl Writer {
             (ValueKind::Number(number), _) => return Expression::code(number),
             (ValueKind::String(text), _) => {
                 let encoded = |document| Expression::Call("jsonencode", Box::new(self.document(&document, path)));
-                return json_document(text)
-                    .filter(|_| text.len() > SHORT_DOCUMENT)
+                return parse_json_document(text)
+                    .filter(|_| text.len() > MAX_INLINE_JSON_LENGTH)
                     .map(encoded)
                     .unwrap_or_else(|| self.template(text, path));
             }
@@ -295,7 +295,7 @@ impl Writer {
                 Expression::List(value.children().enumerate().map(item).collect())
             }
         };
-        if *shape == Shape::Dynamic { with_type(literal, &value.ty()) } else { literal }
+        if *shape == Shape::Dynamic { cast_literal(literal, &value.ty()) } else { literal }
     }
 
     fn document(&mut self, value: &Json, path: &str) -> Expression {
@@ -312,7 +312,7 @@ impl Writer {
     /// A string with references to the generated values inside it.
     fn template(&mut self, mut text: &str, path: &str) -> Expression {
         let mut parts = Vec::new();
-        while let Some((range, index, reference)) = self.sources.find_inside(&self.exports, path, text) {
+        while let Some((range, index, reference)) = self.sources.find_embedded(&self.exports, path, text) {
             parts.extend([Part::Text(&text[..range.start]), Part::Code(reference.to_owned())]);
             self.referenced.push((path.to_owned(), index));
             text = &text[range.end..];
@@ -323,7 +323,7 @@ impl Writer {
 
     fn variable(&mut self, value: &Value, path: &str) -> Expression {
         // Code from an earlier release has the whole path in its names.
-        let [whole, short] = [path, path_ending(path)].map(|path| snake_case(&format!("{} {path}", self.owner)));
+        let [whole, short] = [path, path_suffix(path)].map(|path| snake_case(&format!("{} {path}", self.owner)));
         let name = self.identifiers.unique(if self.declared.contains(&whole) { &whole } else { &short });
         let ty = value.ty();
         self.variables.push(Variable {
@@ -339,7 +339,7 @@ impl Writer {
 }
 
 /// The state records the type of a dynamic value, so a literal with another type would be a change.
-fn with_type(literal: Expression, ty: &Type) -> Expression {
+fn cast_literal(literal: Expression, ty: &Type) -> Expression {
     let function = match ty {
         Type::String => "tostring",
         Type::Number => "tonumber",

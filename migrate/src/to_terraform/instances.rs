@@ -11,12 +11,15 @@ use crate::terraform::sensitivity;
 use crate::terraform::state::{Instance, Resource, State, TAINTED};
 
 /// Returns the next serial of `state`. Existing instances are unchanged.
-pub(super) fn added_to(mut state: State, plan: &Plan<'_>, configuration: &Configuration) -> Result<State> {
+pub(super) fn add_to_state(mut state: State, plan: &Plan<'_>, configuration: &Configuration) -> Result<State> {
     let dependencies = transitive_dependencies(plan);
     // Terraform extends `create_before_destroy` to the dependencies of a resource.
     let mut created_first = HashSet::new();
     for (resource, dependencies) in plan.resources.iter().zip(&dependencies) {
-        if configuration.resource(&resource.address).is_some_and(|body| Lifecycle::of(body).create_before_destroy) {
+        if configuration
+            .resource(&resource.address)
+            .is_some_and(|body| Lifecycle::from_resource(body).create_before_destroy)
+        {
             created_first.extend(dependencies.iter().cloned().chain([resource.address.block_address()]));
         }
     }
@@ -33,7 +36,7 @@ pub(super) fn added_to(mut state: State, plan: &Plan<'_>, configuration: &Config
         // Generated code makes every secret input sensitive, but the original configuration may not.
         let variable = format!("var.{}_", snake_case(&address.to_string()));
         let is_original = configuration.resource(address).is_some_and(|body| !body.to_string().contains(&variable));
-        let original = sensitivity::recorded(&resource.entry.inputs).filter(|_| is_original);
+        let original = sensitivity::decode_sensitive_paths(&resource.entry.inputs).filter(|_| is_original);
         let instance = Instance {
             index_key: address.resource.key.clone(),
             status: object.tainted.then(|| TAINTED.to_owned()),

@@ -15,14 +15,14 @@ use self::plan::Plan;
 use crate::console::Console;
 use crate::pulumi::Stack;
 use crate::pulumi::project::Project;
-use crate::rehearsal::{failure, print_changes};
+use crate::rehearsal::{print_changes, rehearsal_error};
 use crate::report::Report;
 use crate::terraform::Workspace;
 use crate::terraform::configuration::Configuration;
-use crate::terraform::scratch::Scratch;
+use crate::terraform::scratch::ScratchBackend;
 use crate::terraform::state::State;
 use crate::terraform::variables::Variables;
-use crate::work_folder::{WorkFolder, changed_meanwhile, scratch_folder};
+use crate::work_folder::{WorkFolder, concurrent_change_error, scratch_folder};
 use crate::{Error, Host, Options, Overrides, Result};
 
 /// Moves resources from Pulumi to Terraform.
@@ -39,7 +39,7 @@ pub async fn to_terraform(host: &dyn Host, options: &Options) -> Result<()> {
 /// See [`to_terraform()`].
 pub async fn to_terraform_with(host: &dyn Host, options: &Options, overrides: &Overrides) -> Result<()> {
     let mut console = Console::new();
-    migrate(host, options, overrides, &mut console).await.map_err(|error| console.redacted(&error))
+    migrate(host, options, overrides, &mut console).await.map_err(|error| console.redact_error(&error))
 }
 
 async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, console: &mut Console) -> Result<()> {
@@ -61,7 +61,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     plan.review(can_retain, options, &configuration, &mut report);
     let code = Code::new(&plan, &configuration, &mut report, console);
     report.variables = code.variables.iter().filter(|it| it.is_new).map(ToString::to_string).collect();
-    if !report.conclude(options, console)? {
+    if !report.print_summary(options, console)? {
         return Ok(());
     }
 
@@ -79,13 +79,14 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     }
     let flags = [format!("-var-file={}", file.display())];
     if plan.resources.iter().any(|resource| !resource.is_moved) {
-        let state = serde_json::to_string(&instances::added_to(state, &plan, &configuration)?).map_err(Error::new)?;
+        let state =
+            serde_json::to_string(&instances::add_to_state(state, &plan, &configuration)?).map_err(Error::new)?;
         let is_encrypted = configuration.has_encryption();
         if options.verify {
             console.step(&format!("Rehearsing `{command}` with a copy of the new state"));
-            let found = async { Scratch::new(&workspace, &state, is_encrypted).await?.plan(&flags).await }.await;
+            let found = async { ScratchBackend::new(&workspace, &state, is_encrypted).await?.plan(&flags).await }.await;
             if !overrides.accept_changes {
-                rehearsal::compare(&command, found.as_ref().map_err(failure)?, &plan, &stack, console).await?;
+                rehearsal::compare(&command, found.as_ref().map_err(rehearsal_error)?, &plan, &stack, console).await?;
             }
             changes = Some(found);
         }
@@ -126,12 +127,12 @@ async fn write(
     let current = workspace.pull().await?;
     let revision = State::revision(&current)?;
     if revision != State::revision(old)? {
-        return Err(changed_meanwhile());
+        return Err(concurrent_change_error());
     }
     let backup = match revision {
         None => String::new(),
         Some(_) if is_encrypted => {
-            let scratch = Scratch::new(workspace, &current, true).await?;
+            let scratch = ScratchBackend::new(workspace, &current, true).await?;
             let stored = std::fs::read_to_string(&scratch.state).map_err(Error::io("read", &scratch.state))?;
             format!(" The previous one is in {}, with the same encryption.", folder.back_up(&stored)?.display())
         }

@@ -15,7 +15,7 @@ use super::providers::{Context, Providers};
 use crate::address::Address;
 use crate::console::Console;
 use crate::names::NameMap;
-use crate::portability::{contains, stranded_path};
+use crate::portability::{contains, describe_unreachable_path};
 use crate::pulumi::deployment::{Deployment, Entry};
 use crate::report::{Report, Row};
 use crate::terraform::configuration::Configuration;
@@ -25,7 +25,7 @@ use crate::terraform::state::State;
 use crate::{Error, Host, Options, Result};
 
 /// Resource options that Terraform has no counterpart for.
-const UNSUPPORTED: [&str; 6] =
+const UNSUPPORTED_OPTIONS: [&str; 6] =
     ["replaceOnChanges", "replaceWith", "replacementTrigger", "deletedWith", "customTimeouts", "resourceHooks"];
 
 /// The resources to move.
@@ -71,9 +71,9 @@ impl<'d> Plan<'d> {
         report: &mut Report,
         console: &mut Console,
     ) -> Result<Self> {
-        let is_selected = selection(deployment, &options.targets)?;
+        let is_selected = target_filter(deployment, &options.targets)?;
         let providers: HashMap<_, _> = deployment.resources.iter().map(|entry| (entry.reference(), entry)).collect();
-        let mut unfinished = unfinished(deployment);
+        let mut unfinished = unfinished_resources(deployment);
         let mut destination =
             Destination::new(state, deployment, configuration, NameMap::read(options.names.as_deref())?)?;
         let mut plan = Self { providers: Providers::new(state), resources: Vec::new() };
@@ -81,7 +81,7 @@ impl<'d> Plan<'d> {
             deployment.resources.iter().filter(|it| it.custom && it.provided_package().is_none() && !it.delete);
         let entries: Vec<_> = entries.filter(|entry| is_selected(entry)).collect();
         for (done, entry) in entries.iter().enumerate() {
-            console.converted(done, entries.len());
+            console.report_progress(done, entries.len());
             if entry.external {
                 report.skipped.push(format!("{}: Pulumi only reads this resource", title(entry)));
                 continue;
@@ -127,7 +127,7 @@ impl<'d> Plan<'d> {
         destination: &mut Destination<'_>,
         console: &mut Console,
     ) -> Result<Option<Resource<'d>>> {
-        let provider = self.providers.of(provider, context, console).await?;
+        let provider = self.providers.get_or_convert(provider, context, console).await?;
         let package = &self.providers.packages[self.providers.all[provider].package];
         let Some(converter) = package.converter.resource(&entry.token, entry.name())? else { return Ok(None) };
         let [inputs, outputs] = [&entry.inputs, &entry.outputs].map(|it| json::decode(it).map_err(Error::new));
@@ -143,11 +143,11 @@ impl<'d> Plan<'d> {
         }
         object.tainted |= entry.taint;
         let block = converter.block()?;
-        learn_secrets(&mut console.secrets, block, &object.value, &config);
+        collect_secrets(&mut console.secrets, block, &object.value, &config);
 
         let address = destination.address(entry, converter.type_name())?;
         let attributes = converter.encode(&object.value)?;
-        let is_moved = destination.has(&address, &attributes, &converter, &object).await?;
+        let is_moved = destination.contains_object(&address, &attributes, &converter, &object).await?;
         Ok(Some(Resource {
             sensitive: sensitive_paths(block, &object.value, &config),
             ignore_changes: ignored.iter().flat_map(|path| ignored_paths(converter.names(), path)).collect(),
@@ -209,7 +209,7 @@ impl<'d> Plan<'d> {
 }
 
 /// Pulumi makes a whole output secret if it contains a secret input. The rest of such an output is not a secret.
-fn learn_secrets(all: &mut Secrets, block: &Block, state: &Value, config: &Value) {
+fn collect_secrets(all: &mut Secrets, block: &Block, state: &Value, config: &Value) {
     let mut own = Secrets::of(block, config);
     own.add(block, &state.clone().without_marks_deep());
     let is_known = |part: &Value| part.as_str().is_some_and(|text| own.contains(text));
@@ -222,7 +222,7 @@ fn title(entry: &Entry) -> String {
 }
 
 /// A target is a URN or a name. It selects that resource and its descendants.
-fn selection<'d>(deployment: &'d Deployment, targets: &'d [String]) -> Result<impl Fn(&Entry) -> bool + 'd> {
+fn target_filter<'d>(deployment: &'d Deployment, targets: &'d [String]) -> Result<impl Fn(&Entry) -> bool + 'd> {
     let matches = |entry: &Entry, target: &String| *target == entry.urn || target == entry.name();
     if let Some(target) = targets.iter().find(|it| !deployment.resources.iter().any(|entry| matches(entry, it))) {
         return Err(Error::new(format!("--target {target} matches no resource")).hint("specify a name or a URN"));
@@ -237,7 +237,7 @@ fn selection<'d>(deployment: &'d Deployment, targets: &'d [String]) -> Result<im
 }
 
 /// The resources whose last operation did not finish, with the reasons why they cannot move.
-fn unfinished(deployment: &Deployment) -> HashMap<&str, (&Entry, Error)> {
+fn unfinished_resources(deployment: &Deployment) -> HashMap<&str, (&Entry, Error)> {
     let replacing = deployment.resources.iter().filter(|entry| entry.delete || entry.pending_replacement);
     let replacing =
         replacing.map(|entry| (entry, Error::new("its replacement is unfinished").hint("run `pulumi up` first")));
@@ -256,14 +256,14 @@ fn ignored_paths(names: &ObjectNames, path: &PropertyPath) -> Vec<Path> {
     let mut path = path.clone();
     while !path.is_root() {
         match names.to_terraform(&path) {
-            Ok(translated) if !crosses_a_set(&names.object_type(), &translated) => return vec![translated],
+            Ok(translated) if !crosses_set(&names.object_type(), &translated) => return vec![translated],
             _ => path.pop(),
         };
     }
     Vec::new()
 }
 
-fn crosses_a_set(mut ty: &Type, path: &Path) -> bool {
+fn crosses_set(mut ty: &Type, path: &Path) -> bool {
     path.steps().iter().any(|step| {
         let is_set = matches!(ty, Type::Set(_));
         let inside = match (ty, step) {
@@ -289,7 +289,7 @@ fn review(resource: &Resource<'_>, options: &Options, configuration: &Configurat
         address,
         [(object.tainted, "tainted"), lifecycle[0], lifecycle[1], lifecycle[2]],
     ));
-    if let Some(declared) = configuration.resource(address).map(Lifecycle::of) {
+    if let Some(declared) = configuration.resource(address).map(Lifecycle::from_resource) {
         let is_set =
             [declared.prevent_destroy, declared.ignores_all || !declared.ignore_changes.is_empty(), declared.retains];
         for ((_, setting), _) in
@@ -303,7 +303,7 @@ fn review(resource: &Resource<'_>, options: &Options, configuration: &Configurat
             .warn(format!("`retainOnDelete` of {title} becomes `prevent_destroy`; use a `removed` block to forget it"));
     }
     let is_set = |json: &Json| !json.is_null() && json.as_object().is_none_or(|fields| !fields.is_empty());
-    for option in UNSUPPORTED.into_iter().filter(|option| entry.other.get(*option).is_some_and(is_set)) {
+    for option in UNSUPPORTED_OPTIONS.into_iter().filter(|option| entry.other.get(*option).is_some_and(is_set)) {
         report.warn(format!("`{option}` of {title} is not carried over"));
     }
     if entry.other.contains_key("initErrors") && !object.tainted {
@@ -322,7 +322,8 @@ fn review(resource: &Resource<'_>, options: &Options, configuration: &Configurat
             }
         }
         let config = resource.config.attribute(name);
-        let problem = config.and_then(|it| stranded_path(name, it, &options.pulumi_folder, &options.terraform_folder));
+        let problem = config
+            .and_then(|it| describe_unreachable_path(name, it, &options.pulumi_folder, &options.terraform_folder));
         report.warnings.extend(problem.map(|problem| format!("`{name}` of {title} {problem}")));
     }
 }

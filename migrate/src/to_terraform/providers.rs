@@ -63,7 +63,12 @@ impl Providers {
     }
 
     /// The index of the provider for a provider resource. Each is converted once.
-    pub async fn of(&mut self, entry: &Entry, context: Context<'_>, console: &mut Console) -> Result<usize> {
+    pub async fn get_or_convert(
+        &mut self,
+        entry: &Entry,
+        context: Context<'_>,
+        console: &mut Console,
+    ) -> Result<usize> {
         if let Some(known) = self.by_reference.get(&entry.reference()) {
             return known.clone();
         }
@@ -146,7 +151,7 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
     console.step(&format!("Loading the package {name}"));
     let is_overridden = matches!(parameter, Parameter::Arguments(_));
     let converter = package::load(host, parameter, &options.pulumi_folder).await?;
-    let stored = if is_overridden { package::Plugin::of(converter.package())?.parameter } else { stored };
+    let stored = if is_overridden { package::Plugin::from_package(converter.package())?.parameter } else { stored };
 
     let remote = stored.as_ref().and_then(StoredParameter::provider_address);
     let scripts = stored.as_ref().and_then(StoredParameter::scripts);
@@ -156,7 +161,7 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
     let source = required
         .as_ref()
         .map(|it| it.source.clone())
-        .or(remote.map(|it| without_default_host(it, options.flavor)))
+        .or(remote.map(|it| strip_default_host(it, options.flavor)))
         .or_else(local);
     let source = source.ok_or_else(|| {
         Error::new(format!("the package {name} runs a local executable, which has no source address"))
@@ -178,7 +183,7 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
 }
 
 /// The Pulumi plugin assumes OpenTofu's registry, so any other host was chosen explicitly.
-fn without_default_host(address: &str, flavor: Flavor) -> String {
+fn strip_default_host(address: &str, flavor: Flavor) -> String {
     let mut public = [flavor, Flavor::OpenTofu].into_iter();
     public.find_map(|tool| address.strip_prefix(tool.registry())?.strip_prefix('/')).unwrap_or(address).to_owned()
 }

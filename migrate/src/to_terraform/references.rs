@@ -15,7 +15,7 @@ use crate::code::DISTINCTIVE_LENGTH;
 use crate::terraform::sensitivity::is_sensitive;
 
 /// A shorter string is too likely to equal an output by chance.
-const SHORTEST_GUESS: usize = 5;
+const MIN_MATCH_LENGTH: usize = 5;
 
 /// An attribute that code can refer to.
 struct Export {
@@ -35,7 +35,7 @@ struct Export {
 pub(super) struct Exports(HashMap<String, Vec<Export>>);
 
 impl Exports {
-    pub fn of(resource: &Resource<'_>) -> Self {
+    pub fn from_resource(resource: &Resource<'_>) -> Self {
         let kinds: Vec<_> = resource.address.type_name.split('_').skip(1).map(str::to_owned).collect();
         let (mut exports, block) = (Self::default(), resource.converter.block().ok());
         for field in resource.converter.names().fields().filter(|_| resource.address.module.is_root()) {
@@ -92,7 +92,7 @@ pub(super) struct Sources {
 }
 
 impl Sources {
-    pub fn of(resource: &Resource<'_>, positions: &HashMap<String, usize>) -> Self {
+    pub fn from_resource(resource: &Resource<'_>, positions: &HashMap<String, usize>) -> Self {
         let recorded = &resource.entry.property_dependencies;
         let argument = |(name, urns): (&String, &Option<Vec<String>>)| {
             let name = &resource.converter.names().by_pulumi(name)?.terraform;
@@ -111,7 +111,7 @@ impl Sources {
     /// The arguments that use a resource which is not among their `references`.
     pub fn unreferenced<'s>(&'s self, references: &'s [(String, usize)]) -> impl Iterator<Item = &'s String> {
         let refers =
-            |name: &str, index: usize| references.iter().any(|(path, it)| *it == index && argument_in(path) == name);
+            |name: &str, index: usize| references.iter().any(|(path, it)| *it == index && root_argument(path) == name);
         self.arguments
             .iter()
             .filter(move |(name, (all, _))| !all.iter().all(|it| refers(name, *it)))
@@ -119,13 +119,13 @@ impl Sources {
     }
 
     /// The first generated value inside `text`, with its position, its resource and the code that refers to it.
-    pub fn find_inside<'e>(
+    pub fn find_embedded<'e>(
         &self,
         exports: &'e [Exports],
         path: &str,
         text: &str,
     ) -> Option<(Range<usize>, usize, &'e str)> {
-        let (dependencies, _) = self.arguments.get(argument_in(path))?;
+        let (dependencies, _) = self.arguments.get(root_argument(path))?;
         let values = dependencies.iter().flat_map(|index| exports[*index].0.iter().map(move |value| (*index, value)));
         let found =
             values.filter(|(_, (part, _))| part.len() >= DISTINCTIVE_LENGTH).filter_map(|(index, (part, all))| {
@@ -138,7 +138,7 @@ impl Sources {
     /// The index of the resource that the value at `path` comes from, and the code that refers to it.
     pub fn find<'e>(&self, exports: &'e [Exports], path: &str, value: &Value) -> Option<(usize, &'e str)> {
         let text = value.as_str()?;
-        let (dependencies, is_certain) = match self.arguments.get(argument_in(path)) {
+        let (dependencies, is_certain) = match self.arguments.get(root_argument(path)) {
             Some((dependencies, counts)) => (dependencies, counts.get(text) == Some(&1)),
             None => (&self.unassigned, false),
         };
@@ -146,7 +146,7 @@ impl Sources {
             let is_named =
                 self.unassigned.is_empty() && export.kinds.iter().any(|kind| path.rsplit('.').next() == Some(kind));
             export.is_secret == is_sensitive(value)
-                && (is_certain || is_named || (export.is_generated && text.len() >= SHORTEST_GUESS))
+                && (is_certain || is_named || (export.is_generated && text.len() >= MIN_MATCH_LENGTH))
         };
         let candidates = dependencies.iter().flat_map(|index| {
             exports[*index].0.get(text).into_iter().flatten().filter(|it| is_possible(it)).map(|it| (*index, it))
@@ -158,6 +158,6 @@ impl Sources {
     }
 }
 
-fn argument_in(path: &str) -> &str {
+fn root_argument(path: &str) -> &str {
     path.split(['.', '[']).next().unwrap_or(path)
 }

@@ -6,7 +6,7 @@ use super::plan::{Plan, Resource};
 use crate::Result;
 use crate::console::Console;
 use crate::pulumi::{Stack, Step};
-use crate::rehearsal::{Change, can_agree, ensure_unchanged};
+use crate::rehearsal::{Change, ensure_unchanged, values_may_match};
 
 /// Fails if a moving resource has a change that Pulumi's preview does not show.
 pub(super) async fn compare(
@@ -47,7 +47,7 @@ pub(super) async fn compare(
         };
         let translate = |name: &str| Some(names.by_terraform(name)?.pulumi.to_string());
         let agrees = |previewed: &Change, name: &String| {
-            translate(name).is_none_or(|input| can_agree(&previewed.after[input], &change, name))
+            translate(name).is_none_or(|input| values_may_match(&previewed.after[input], &change, name))
         };
         let is_shown =
             |it: &&Change| change.is_part_of(it, translate) && change.properties.iter().all(|name| agrees(it, name));

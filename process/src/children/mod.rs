@@ -4,5 +4,5 @@ mod spawn;
 mod watch;
 
 #[doc(hidden)]
-pub use spawn::{Group, Spawned, spawn, spawn_without_terminal};
+pub use spawn::{Group, SpawnedProcess, spawn, spawn_without_terminal};
 pub use watch::{MARK, Watcher, WatcherProgram, run_if_asked};

@@ -14,7 +14,7 @@ use tokio::process::Child;
 use tokio::sync::oneshot;
 
 /// A process and its descendants.
-pub struct Spawned {
+pub struct SpawnedProcess {
     /// The process.
     pub child: Child,
     /// Its process group.
@@ -44,14 +44,14 @@ fn spawner() -> io::Result<mpsc::Sender<Task>> {
 }
 
 /// Spawns the command. Dropping the future kills the process.
-pub async fn spawn(command: Command, watcher: Arc<Watcher>) -> io::Result<Spawned> {
+pub async fn spawn(command: Command, watcher: Arc<Watcher>) -> io::Result<SpawnedProcess> {
     start(command, watcher, Isolation::Group).await
 }
 
 /// Like [`spawn`], but on Unix the process cannot open `/dev/tty`, so a password prompt fails at once.
 ///
 /// A background process group that reads from the terminal would be stopped by `SIGTTIN` and never resume.
-pub async fn spawn_without_terminal(command: Command, watcher: Arc<Watcher>) -> io::Result<Spawned> {
+pub async fn spawn_without_terminal(command: Command, watcher: Arc<Watcher>) -> io::Result<SpawnedProcess> {
     start(command, watcher, Isolation::Session).await
 }
 
@@ -62,18 +62,18 @@ enum Isolation {
     Session,
 }
 
-async fn start(mut command: Command, watcher: Arc<Watcher>, isolation: Isolation) -> io::Result<Spawned> {
+async fn start(mut command: Command, watcher: Arc<Watcher>, isolation: Isolation) -> io::Result<SpawnedProcess> {
     let runtime = tokio::runtime::Handle::current();
     let (reply, result) = oneshot::channel();
-    command.env(watch::MARK, watch::mark());
+    command.env(watch::MARK, watch::marker_value());
     let task: Task = Box::new(move || {
         let _inside = runtime.enter();
         prepare(&mut command, isolation);
         let mut command = tokio::process::Command::from(command);
         command.kill_on_drop(true);
         let spawned = command.spawn().and_then(|child| {
-            let (group, unwatched) = Group::of(&child, watcher)?;
-            Ok(Spawned { child, group, unwatched })
+            let (group, unwatched) = Group::for_child(&child, watcher)?;
+            Ok(SpawnedProcess { child, group, unwatched })
         });
         // If the caller is gone, dropping the result kills the group.
         let _ = reply.send(spawned);
@@ -129,7 +129,7 @@ pub struct Group {
 
 #[cfg(unix)]
 impl Group {
-    fn of(child: &Child, watcher: Arc<Watcher>) -> io::Result<(Self, Option<io::Error>)> {
+    fn for_child(child: &Child, watcher: Arc<Watcher>) -> io::Result<(Self, Option<io::Error>)> {
         let id = child.id().and_then(|id| i32::try_from(id).ok()).and_then(rustix::process::Pid::from_raw);
         let id = id.ok_or_else(|| io::Error::other("failed to get the child process ID"))?;
         let unwatched = watcher.add(id).err();
@@ -166,7 +166,7 @@ pub struct Group {
 
 #[cfg(windows)]
 impl Group {
-    fn of(child: &Child, _: Arc<Watcher>) -> io::Result<(Self, Option<io::Error>)> {
+    fn for_child(child: &Child, _: Arc<Watcher>) -> io::Result<(Self, Option<io::Error>)> {
         let job = win32job::Job::create_with_limit_info(win32job::ExtendedLimitInfo::new().limit_kill_on_job_close())
             .map_err(io::Error::other)?;
         let handle = child.raw_handle().ok_or_else(|| io::Error::other("failed to get the child process handle"))?;

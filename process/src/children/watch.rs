@@ -14,13 +14,13 @@ use std::sync::OnceLock;
 use std::time::SystemTime;
 
 /// The first argument that selects watcher mode.
-pub const ARGUMENT: &str = "__watch";
+pub const WATCHER_ARG: &str = "__watch";
 
 /// The environment variable that identifies descendants of denobridge.
 pub const MARK: &str = "DENOBRIDGE_PROCESS";
 
 /// The value of [`MARK`]: the PID and a timestamp, because PIDs are reused.
-pub(super) fn mark() -> &'static OsString {
+pub(super) fn marker_value() -> &'static OsString {
     static VALUE: OnceLock<OsString> = OnceLock::new();
     VALUE.get_or_init(|| {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
@@ -42,7 +42,7 @@ pub enum WatcherProgram {
 
 /// Runs the watcher and exits, if this process was started in watcher mode. Call it first in `main`.
 pub fn run_if_asked() {
-    if std::env::args_os().nth(1).is_some_and(|argument| argument == ARGUMENT) {
+    if std::env::args_os().nth(1).is_some_and(|argument| argument == WATCHER_ARG) {
         #[cfg(unix)]
         unix::watch(&mut std::io::stdin().lock());
         #[cfg(target_os = "linux")]
@@ -64,12 +64,12 @@ mod linux {
     use std::os::unix::ffi::OsStrExt;
 
     /// The maximum number of scans. A process may spawn another while it is being killed.
-    const ROUNDS: usize = 5;
+    const MAX_SCANS: usize = 5;
 
     /// Kills every process whose environment has the mark with this value.
     pub(super) fn kill_marked(value: &OsStr) {
         let wanted = [MARK.as_bytes(), b"=", value.as_bytes()].concat();
-        for _ in 0..ROUNDS {
+        for _ in 0..MAX_SCANS {
             let marked: Vec<Pid> = processes().filter(|process| is_marked(*process, &wanted)).collect();
             if marked.is_empty() {
                 return;
@@ -95,7 +95,7 @@ mod linux {
 
 #[cfg(unix)]
 mod unix {
-    use super::{ARGUMENT, WatcherProgram};
+    use super::{WATCHER_ARG, WatcherProgram};
     use rustix::process::{Pid, Signal, kill_process_group};
     use std::collections::BTreeSet;
     use std::io::{self, BufRead, Write};
@@ -171,7 +171,7 @@ mod unix {
             let group = group.as_raw_nonzero().get();
             let mut state = self.state.lock();
             state.groups.insert(group);
-            self.tell(&mut state, &format!("+{group}\n"))
+            self.send_entry(&mut state, &format!("+{group}\n"))
         }
 
         /// Unregisters a group, whose ID may then be reused.
@@ -181,11 +181,11 @@ mod unix {
             let mut state = self.state.lock();
             if state.groups.remove(&group) && state.watcher.is_some() {
                 // A failure means that the watcher has exited, so its list no longer matters.
-                let _ = self.tell(&mut state, &format!("-{group}\n"));
+                let _ = self.send_entry(&mut state, &format!("-{group}\n"));
             }
         }
 
-        fn tell(&self, state: &mut State, entry: &str) -> io::Result<()> {
+        fn send_entry(&self, state: &mut State, entry: &str) -> io::Result<()> {
             if self.program == WatcherProgram::None {
                 return Ok(());
             }
@@ -220,8 +220,8 @@ mod unix {
             let mut command = Command::new(program);
             command
                 .arg0("denobridge")
-                .arg(ARGUMENT)
-                .arg(super::mark())
+                .arg(WATCHER_ARG)
+                .arg(super::marker_value())
                 .env_clear()
                 .current_dir("/")
                 .stdin(Stdio::piped())

@@ -5,9 +5,9 @@ use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// The minimum size of a read.
-const CHUNK: usize = 16 << 10;
+const MIN_READ_SIZE: usize = 16 << 10;
 /// The capacity that the buffer shrinks to after a long line.
-const KEPT: usize = 64 << 10;
+const RETAINED_CAPACITY: usize = 64 << 10;
 
 /// A line buffer.
 pub struct Framing {
@@ -86,10 +86,10 @@ impl Framing {
         self.buffer.drain(..self.start);
         self.searched = self.searched.saturating_sub(self.start);
         self.start = 0;
-        if self.buffer.len() < CHUNK && self.buffer.capacity() > KEPT {
-            self.buffer.shrink_to(KEPT);
+        if self.buffer.len() < MIN_READ_SIZE && self.buffer.capacity() > RETAINED_CAPACITY {
+            self.buffer.shrink_to(RETAINED_CAPACITY);
         }
-        self.buffer.reserve(CHUNK);
+        self.buffer.reserve(MIN_READ_SIZE);
     }
 }
 
@@ -97,7 +97,7 @@ impl Framing {
 mod tests {
     use super::*;
 
-    async fn pieces(mut input: &[u8], longest: usize) -> Vec<String> {
+    async fn read_pieces(mut input: &[u8], longest: usize) -> Vec<String> {
         let mut framing = Framing::new(longest);
         let mut pieces = Vec::new();
         loop {
@@ -111,11 +111,11 @@ mod tests {
 
     #[tokio::test]
     async fn splits_only_overlong_lines() {
-        assert_eq!(pieces(b"", 4).await, Vec::<String>::new());
-        assert_eq!(pieces(b"a\n\nbcde\nf", 4).await, ["a", "", "bcde", "f"]);
-        assert_eq!(pieces(b"abcdefghij\nk", 4).await, ["abcd…", "efgh…", "ij", "k"]);
+        assert_eq!(read_pieces(b"", 4).await, Vec::<String>::new());
+        assert_eq!(read_pieces(b"a\n\nbcde\nf", 4).await, ["a", "", "bcde", "f"]);
+        assert_eq!(read_pieces(b"abcdefghij\nk", 4).await, ["abcd…", "efgh…", "ij", "k"]);
         let long = vec![b'x'; 100_000];
-        assert_eq!(pieces(&long, 200_000).await, [String::from_utf8(long.clone()).unwrap()]);
+        assert_eq!(read_pieces(&long, 200_000).await, [String::from_utf8(long.clone()).unwrap()]);
     }
 
     #[tokio::test]
@@ -123,7 +123,7 @@ mod tests {
         let text = [vec![b'x'; 1 << 20], b"\nshort\n".to_vec()].concat();
         let (mut input, mut framing) = (text.as_slice(), Framing::new(2 << 20));
         while framing.next(&mut input).await.unwrap() != Piece::End {}
-        assert!(framing.buffer.capacity() <= KEPT + CHUNK, "{}", framing.buffer.capacity());
+        assert!(framing.buffer.capacity() <= RETAINED_CAPACITY + MIN_READ_SIZE, "{}", framing.buffer.capacity());
     }
 
     #[tokio::test]

@@ -52,7 +52,7 @@ pub trait Protocol: Send + Sync + Sized + 'static {
     fn exited(&self, status: Option<ExitStatus>);
 }
 
-type CallsOf<P> = Calls<<P as Protocol>::Response, <P as Protocol>::Error, <P as Protocol>::Context>;
+type PendingCalls<P> = Calls<<P as Protocol>::Response, <P as Protocol>::Error, <P as Protocol>::Context>;
 
 /// The state that callers share with the background tasks of one process.
 pub struct Session<P: Protocol> {
@@ -64,7 +64,7 @@ pub struct Session<P: Protocol> {
     disconnected: CancellationToken,
     exited: CancellationToken,
     status: OnceLock<ExitStatus>,
-    calls: Mutex<CallsOf<P>>,
+    calls: Mutex<PendingCalls<P>>,
 }
 
 impl<P: Protocol> Default for Session<P> {
@@ -76,7 +76,7 @@ impl<P: Protocol> Default for Session<P> {
 
 impl<P: Protocol> Session<P> {
     /// Locks the pending calls.
-    pub fn calls(&self) -> MutexGuard<'_, CallsOf<P>> {
+    pub fn calls(&self) -> MutexGuard<'_, PendingCalls<P>> {
         // The standard guard is part of the released signature.
         self.calls.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -9,10 +9,10 @@ const TAIL_BYTES: usize = 16 << 10;
 
 /// The last 64 lines, up to 16 KiB in total. The newest line is always stored.
 #[derive(Default)]
-pub struct Tail(watch::Sender<Recent>);
+pub struct Tail(watch::Sender<RecentLines>);
 
 #[derive(Default)]
-struct Recent {
+struct RecentLines {
     /// Each line with its sequence number.
     lines: VecDeque<(u64, String)>,
     bytes: usize,
@@ -22,7 +22,7 @@ struct Recent {
 impl Tail {
     /// Appends a line and evicts the oldest lines that exceed the limits.
     pub fn push(&self, line: String) {
-        self.0.send_modify(|Recent { lines, bytes, total }| {
+        self.0.send_modify(|RecentLines { lines, bytes, total }| {
             *bytes += line.len();
             lines.push_back((*total, line));
             *total += 1;
@@ -34,7 +34,7 @@ impl Tail {
 
     /// Discards all lines and invalidates all marks.
     pub fn clear(&self) {
-        self.0.send_replace(Recent::default());
+        self.0.send_replace(RecentLines::default());
     }
 
     /// The current position, for [`find_since`](Self::find_since).

@@ -12,7 +12,7 @@ use super::Protocol;
 use crate::children::Group;
 
 /// The capacity of a pipe on Linux.
-const CHUNK: usize = 64 << 10;
+const PIPE_CAPACITY: usize = 64 << 10;
 /// The number of consecutive stderr reads after which stdout gets a turn.
 const STDERR_BURST: u32 = 16;
 
@@ -74,7 +74,7 @@ async fn read<P: Protocol>(
     mut decode_stdout: impl FnMut(&P, &[u8]),
     mut decode_stderr: impl FnMut(&P, &[u8]),
 ) {
-    let (mut out, mut err, mut burst) = (vec![0; CHUNK], vec![0; CHUNK], 0);
+    let (mut out, mut err, mut burst) = (vec![0; PIPE_CAPACITY], vec![0; PIPE_CAPACITY], 0);
     loop {
         if stdout.is_none() {
             protocol.session().disconnected.cancel();

@@ -20,7 +20,7 @@ pub(crate) struct Command {
 
 impl Command {
     /// Reads the parent's arguments, and the `PULUMI_OPTION_*` variables that Pulumi treats as flags.
-    pub(super) fn of_parent() -> Self {
+    pub(super) fn from_parent_process() -> Self {
         let variables = std::env::vars_os().filter_map(|(name, value)| {
             let flag = name.to_str()?.strip_prefix("PULUMI_OPTION_")?.to_lowercase().replace('_', "-");
             Some(format!("--{flag}={}", value.to_str()?))

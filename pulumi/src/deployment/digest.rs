@@ -14,7 +14,7 @@ pub(crate) struct Digest([u8; 16]);
 
 impl Digest {
     /// Hashes a sequence of byte strings, including their boundaries.
-    pub(crate) fn of<P: AsRef<[u8]>>(parts: impl IntoIterator<Item = P>) -> Self {
+    pub(crate) fn from_parts<P: AsRef<[u8]>>(parts: impl IntoIterator<Item = P>) -> Self {
         let hash = parts.into_iter().fold(Sha256::new(), |hash, part| {
             hash.chain_update((part.as_ref().len() as u64).to_le_bytes()).chain_update(part)
         });
@@ -23,10 +23,10 @@ impl Digest {
     }
 
     /// Hashes properties, ignoring null properties and secret marks.
-    pub(crate) fn of_properties<'p>(properties: impl IntoIterator<Item = (&'p String, &'p PropertyValue)>) -> Self {
+    pub(crate) fn from_properties<'p>(properties: impl IntoIterator<Item = (&'p String, &'p PropertyValue)>) -> Self {
         let present = properties.into_iter().filter(|(_, value)| !value.is_null());
         let plain: PropertyMap = present.map(|(name, value)| (name.clone(), value.without_secrets())).collect();
-        Self::of([wire::encode(&plain).encode_to_vec()])
+        Self::from_parts([wire::encode(&plain).encode_to_vec()])
     }
 }
 

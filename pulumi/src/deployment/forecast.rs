@@ -67,7 +67,7 @@ impl Forecast {
 
     /// Takes an input that depends on one of the resources, and makes the parts unknown that certainly change.
     pub(crate) fn predict(&self, input: &PropertyValue) -> PropertyValue {
-        match interpolated(input.plain()).map(|string| hash(self.salt, &string)) {
+        match interpolated_text(input.plain()).map(|string| hash(self.salt, &string)) {
             Some(hash) if self.changing.contains(&hash) && !self.staying.contains(&hash) => PropertyValue::Unknown,
             _ => self.without_generated_ids(input),
         }
@@ -83,18 +83,18 @@ impl Forecast {
             PropertyValue::Object(entries) => PropertyValue::Object(
                 entries.iter().map(|(key, value)| (key.clone(), self.without_generated_ids(value))).collect(),
             ),
-            leaf if interpolated(leaf).is_some_and(has_id) => PropertyValue::Unknown,
+            leaf if interpolated_text(leaf).is_some_and(has_id) => PropertyValue::Unknown,
             leaf => leaf.clone(),
         }
     }
 }
 
 fn hash(salt: u64, output: &str) -> Digest {
-    Digest::of([&salt.to_le_bytes(), output.as_bytes()])
+    Digest::from_parts([&salt.to_le_bytes(), output.as_bytes()])
 }
 
 /// A string or number as it appears when a program interpolates it.
-pub(crate) fn interpolated(value: &PropertyValue) -> Option<String> {
+pub(crate) fn interpolated_text(value: &PropertyValue) -> Option<String> {
     match value {
         PropertyValue::String(string) if !string.is_empty() => Some(string.clone()),
         PropertyValue::Number(number) => Some(number.to_string()),

@@ -10,7 +10,7 @@ use std::{fs, io};
 use parking_lot::Mutex;
 
 use super::forecast::Forecast;
-use super::temporary;
+use super::temp_files;
 
 /// Access to the shared file. `deployment` is a string that only the processes of one deployment have in common.
 #[derive(Default)]
@@ -21,13 +21,13 @@ pub(crate) struct Journal {
 impl Journal {
     /// Returns the current forecast, if there is one.
     pub(crate) fn load(&self, deployment: &str) -> Option<Forecast> {
-        temporary::read(&path(deployment))
+        temp_files::read(&path(deployment))
     }
 
     /// Replaces the current forecast.
     pub(crate) fn store(&self, deployment: &str, forecast: &Forecast) -> io::Result<()> {
         let path = path(deployment);
-        temporary::write(&path, forecast)?;
+        temp_files::write(&path, forecast)?;
         *self.written.lock() = Some(path);
         Ok(())
     }
@@ -52,5 +52,5 @@ impl Drop for Journal {
 }
 
 fn path(deployment: &str) -> PathBuf {
-    temporary::path("replacement", deployment)
+    temp_files::path("replacement", deployment)
 }

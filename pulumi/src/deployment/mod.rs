@@ -17,7 +17,7 @@ pub(crate) mod forecast;
 mod journal;
 pub(crate) mod objects;
 pub(crate) mod peers;
-mod temporary;
+mod temp_files;
 pub(crate) mod unverified;
 
 use std::collections::HashMap;
@@ -31,7 +31,7 @@ use self::digest::Digest;
 use self::journal::Journal;
 use self::objects::Objects;
 use self::peers::Peers;
-use self::unverified::Unverified;
+use self::unverified::UnverifiedResources;
 use crate::property_value::PropertyMap;
 
 /// The engine's command and home folder. The default value isolates an instance from both, for replays and tests.
@@ -43,10 +43,10 @@ pub(crate) struct Host {
 
 impl Host {
     /// The host of a plugin process. If the engine `attached` to the plugin, the parent process is not the engine.
-    pub(crate) fn of_process(attached: bool) -> Self {
+    pub(crate) fn from_process(attached: bool) -> Self {
         let home = std::env::var_os("PULUMI_HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
         Self {
-            command: if attached { Command::default() } else { Command::of_parent() },
+            command: if attached { Command::default() } else { Command::from_parent_process() },
             home: home.or_else(|| Some(std::env::home_dir()?.join(".pulumi"))),
         }
     }
@@ -61,7 +61,7 @@ pub(crate) struct Deployment {
     pub(crate) journal: Journal,
     pub(crate) objects: Arc<Objects>,
     pub(crate) peers: Peers,
-    pub(crate) unverified: Unverified,
+    pub(crate) unverified: UnverifiedResources,
 }
 
 /// The requests received so far for the provider instance.
@@ -130,7 +130,7 @@ pub(crate) enum DeleteFirst {
 
 impl Deployment {
     pub(crate) fn new(host: Host) -> Self {
-        Self { command: host.command, unverified: Unverified::new(host.home), ..Self::default() }
+        Self { command: host.command, unverified: UnverifiedResources::new(host.home), ..Self::default() }
     }
 
     /// Reads or updates the progress of a resource.

@@ -38,18 +38,18 @@ impl InputSummary {
             match value.plain() {
                 PropertyValue::Array(items) if items.is_empty() => {}
                 PropertyValue::Array(items) => {
-                    let items = items.iter().map(|item| Digest::of_properties([(name, item)]));
+                    let items = items.iter().map(|item| Digest::from_properties([(name, item)]));
                     lists.insert(name.clone(), items.collect());
                 }
                 _ => {
-                    let digest = Digest::of_properties([(name, value)]);
+                    let digest = Digest::from_properties([(name, value)]);
                     required.extend(fields.by_pulumi(name).filter(|field| field.required).map(|_| digest));
                     values.insert(digest);
                 }
             }
         }
-        let identifying = if required.is_empty() { Digest::of(&values) } else { Digest::of(required) };
-        Self { key: Digest::of([type_name.as_bytes(), identifying.as_ref()]), values, lists }
+        let identifying = if required.is_empty() { Digest::from_parts(&values) } else { Digest::from_parts(required) };
+        Self { key: Digest::from_parts([type_name.as_bytes(), identifying.as_ref()]), values, lists }
     }
 
     /// Whether the required inputs are equal and the lists share an element, like two grants with a table in common.

@@ -25,7 +25,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::objects::{Deletion, Objects, Report, Restore, Watch};
-use super::temporary;
+use super::temp_files;
 
 /// The maximum length of a message, in bytes.
 const MESSAGE_LIMIT: u64 = 64 << 20;
@@ -69,7 +69,7 @@ impl Peers {
             let task = accept(TcpListener::from_std(listener)?, endpoint.token.clone(), Arc::clone(objects));
             let file = folder(group).join(endpoint.port.to_string());
             fs::create_dir_all(folder(group))?;
-            temporary::write(&file, &endpoint)?;
+            temp_files::write(&file, &endpoint)?;
             *own = Some(Listener { file, _task: AbortOnDropHandle::new(tokio::spawn(task)) });
         }
         Ok(())
@@ -102,12 +102,12 @@ impl Peers {
 }
 
 fn folder(group: &str) -> PathBuf {
-    temporary::path("providers", group)
+    temp_files::path("providers", group)
 }
 
 /// Returns `None` if the instance has exited.
 async fn watch_peer(file: &Path, deletion: &Deletion) -> Option<Result<Watch, String>> {
-    let Endpoint { port, token } = temporary::read(file)?;
+    let Endpoint { port, token } = temp_files::read(file)?;
     let mut connection = Connection::new(TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await.ok()?);
     let lost = |error: io::Error| format!("failed to check the resources of another provider instance: {error}");
     let report: Result<Report, String> = connection.request(&(token, deletion)).await.map_err(lost).flatten();

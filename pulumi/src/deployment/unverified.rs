@@ -33,8 +33,8 @@ impl Cause {
     fn folder(&self, stack: &Path) -> PathBuf {
         let digest = match self {
             Self::Object(digest) => *digest,
-            Self::Deleted(name) => Digest::of(["deleted", name]),
-            Self::Provider(name) => Digest::of(["provider", name]),
+            Self::Deleted(name) => Digest::from_parts(["deleted", name]),
+            Self::Provider(name) => Digest::from_parts(["provider", name]),
         };
         stack.join(digest.to_string())
     }
@@ -42,13 +42,13 @@ impl Cause {
 
 /// The record of all stacks. Each method takes a URN, which selects the stack.
 #[derive(Default)]
-pub(crate) struct Unverified {
+pub(crate) struct UnverifiedResources {
     root: Option<PathBuf>,
     /// The causes that could not be written, with the URNs verified since.
     unsaved: Mutex<HashMap<Cause, HashSet<String>>>,
 }
 
-impl Unverified {
+impl UnverifiedResources {
     pub(super) fn new(pulumi_home: Option<PathBuf>) -> Self {
         Self { root: pulumi_home.map(|home| home.join("denobridge").join("unverified")), ..Self::default() }
     }
@@ -90,12 +90,12 @@ impl Unverified {
 
     /// A URN starts with the names of the stack and the project.
     fn stack_folder(&self, urn: &str) -> Option<PathBuf> {
-        Some(self.root.as_ref()?.join(Digest::of(urn.split("::").take(2)).to_string()))
+        Some(self.root.as_ref()?.join(Digest::from_parts(urn.split("::").take(2)).to_string()))
     }
 }
 
 fn resource_file(cause: &Path, urn: &str) -> PathBuf {
-    cause.join(Digest::of([urn]).to_string())
+    cause.join(Digest::from_parts([urn]).to_string())
 }
 
 /// Creates or empties a folder. It never disappears in between, so that an interruption cannot lose the cause.
@@ -130,7 +130,7 @@ mod tests {
     #[test]
     fn verifies_resources_separately_across_processes() {
         let home = tempfile::tempdir().unwrap();
-        let open = || Unverified::new(Some(home.path().to_owned()));
+        let open = || UnverifiedResources::new(Some(home.path().to_owned()));
         assert!(open().is_empty(FIRST));
         open().add(FIRST, cause()).unwrap();
         open().verify(FIRST, &cause());
@@ -144,7 +144,7 @@ mod tests {
     #[test]
     fn unwritable_home_falls_back_to_memory() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        let unverified = Unverified::new(Some(file.path().to_owned()));
+        let unverified = UnverifiedResources::new(Some(file.path().to_owned()));
         assert!(unverified.add(FIRST, cause()).is_err());
         assert!(!unverified.is_empty(FIRST) && unverified.applies(FIRST, &cause()));
         unverified.verify(FIRST, &cause());

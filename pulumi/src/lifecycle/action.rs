@@ -13,11 +13,11 @@ use denobridge_core::{CallError, Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{ComponentKind, Field, PropertyPath, PropertyStep};
 use futures::StreamExt as _;
 
-use super::check::take_own;
+use super::check::take_pulumi_inputs;
 use super::detailed_diff::{Change, DetailedDiff};
-use super::plan::Applied;
-use super::prior::Prior;
-use super::read::Found;
+use super::plan::AppliedResource;
+use super::prior::PriorState;
+use super::read::ReadResult;
 use super::{CAPABILITIES, EngineRequest};
 use crate::assets;
 use crate::errors::Failure;
@@ -33,20 +33,26 @@ impl EngineRequest {
     }
 
     /// Runs the action, unless this is a preview.
-    pub(crate) async fn create_action(&self, inputs: PropertyMap) -> Result<Applied, Failure> {
-        let wanted = self.wanted(inputs).await?;
+    pub(crate) async fn create_action(&self, inputs: PropertyMap) -> Result<AppliedResource, Failure> {
+        let wanted = self.action_inputs(inputs).await?;
         self.run_action(&wanted.config).await?;
-        self.recorded(wanted)
+        self.action_state(wanted)
     }
 
     /// Runs the action if its triggers have changed. Other changes are recorded for the next time.
-    pub(crate) async fn update_action(&self, state: &PropertyMap, inputs: PropertyMap) -> Result<Applied, Failure> {
-        let wanted = self.wanted(inputs).await?;
-        let triggered = |field: &Field| present(state, &field.pulumi) != present(&wanted.own, &field.pulumi);
-        if self.own_names().fields().any(triggered) {
+    pub(crate) async fn update_action(
+        &self,
+        state: &PropertyMap,
+        inputs: PropertyMap,
+    ) -> Result<AppliedResource, Failure> {
+        let wanted = self.action_inputs(inputs).await?;
+        let triggered = |field: &Field| {
+            normalized_property(state, &field.pulumi) != normalized_property(&wanted.own, &field.pulumi)
+        };
+        if self.pulumi_only_names().fields().any(triggered) {
             self.run_action(&wanted.config).await?;
         }
-        self.recorded(wanted)
+        self.action_state(wanted)
     }
 
     /// Compares the inputs. An action is never replaced.
@@ -57,12 +63,12 @@ impl EngineRequest {
         inputs: PropertyMap,
         ignored: &[PropertyPath],
     ) -> Result<DiffResponse, Failure> {
-        let own = self.wanted(inputs.clone()).await?.own;
-        let own_names = self.own_names();
+        let own = self.action_inputs(inputs.clone()).await?.own;
+        let own_names = self.pulumi_only_names();
         let mut detailed = DetailedDiff::default();
         let mut compare = |field: &Field, before: &PropertyMap, after: &PropertyMap| {
             let path: PropertyPath = [PropertyStep::Name(Arc::clone(&field.pulumi))].into_iter().collect();
-            let change = match (present(before, &field.pulumi), present(after, &field.pulumi)) {
+            let change = match (normalized_property(before, &field.pulumi), normalized_property(after, &field.pulumi)) {
                 (before, after) if before == after => return,
                 (before, after) => Change::between(before.is_some(), after.is_some()),
             };
@@ -85,29 +91,29 @@ impl EngineRequest {
     }
 
     /// Returns the stored state, because an action has nothing to refresh.
-    pub(crate) fn read_action(&self, id: &str, state: PropertyMap, inputs: PropertyMap) -> Result<Found, Failure> {
+    pub(crate) fn read_action(&self, id: &str, state: PropertyMap, inputs: PropertyMap) -> Result<ReadResult, Failure> {
         if !state::is_ours(&state) {
-            return Err(self.failed(&["actions cannot be imported or looked up".to_owned()]));
+            return Err(self.provider_failure(&["actions cannot be imported or looked up".to_owned()]));
         }
-        Ok(Found { applied: Applied { id: id.to_owned(), outputs: state, left_out: Vec::new() }, inputs })
+        Ok(ReadResult { applied: AppliedResource { id: id.to_owned(), outputs: state, left_out: Vec::new() }, inputs })
     }
 
     /// Converts the inputs for the provider.
-    async fn wanted(&self, mut inputs: PropertyMap) -> Result<Wanted, Failure> {
-        self.learn(&[&inputs]);
+    async fn action_inputs(&self, mut inputs: PropertyMap) -> Result<ActionInputs, Failure> {
+        self.register_secrets(&[&inputs]);
         assets::load(&mut inputs).await?;
-        let own_names = self.own_names();
-        let own = take_own(&mut inputs, &own_names);
+        let own_names = self.pulumi_only_names();
+        let own = take_pulumi_inputs(&mut inputs, &own_names);
         self.take_unknown(&mut inputs);
         let (own, mut errors) = inputs::root(&own, &own_names, inputs::Origin::Program);
         let (config, further) = self.config(&inputs);
         errors.extend(further);
         if !errors.is_empty() {
             let reasons: Vec<_> = errors.iter().map(|error| format!("property `{}`: {error}", error.path())).collect();
-            return Err(self.failed(&reasons));
+            return Err(self.provider_failure(&reasons));
         }
         // The round trip through Terraform values drops assets and dependencies, which state cannot hold.
-        Ok(Wanted { config, own: outputs::for_programs(outputs::root(&own, &own_names)) })
+        Ok(ActionInputs { config, own: outputs::for_programs(outputs::root(&own, &own_names)) })
     }
 
     /// Plans the action, then invokes it unless this is a preview.
@@ -121,15 +127,15 @@ impl EngineRequest {
             config: config.clone(),
             client_capabilities: CAPABILITIES,
         };
-        let answer = self.ask(|provider, call| provider.plan_action(call, request)).await?;
-        self.settle(&answer.diagnostics)?;
-        self.require(&rules::deferral(false, answer.deferred))?;
+        let answer = self.call_provider(|provider, call| provider.plan_action(call, request)).await?;
+        self.check_diagnostics(&answer.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
         if self.is_preview() {
             return Ok(());
         }
         self.require_configured()?;
         let request = InvokeActionRequest { type_name, config, client_capabilities: CAPABILITIES };
-        let said = self.ask(|provider, call| {
+        let said = self.call_provider(|provider, call| {
             let answer = provider.invoke_action(call, request);
             async move {
                 let mut events = answer.await?.events;
@@ -143,27 +149,27 @@ impl EngineRequest {
                 Err(CallError::Internal { message })
             }
         });
-        self.completed(&said.await?)
+        self.ensure_completed(&said.await?)
     }
 
-    fn completed(&self, said: &Diagnostics) -> Result<(), Failure> {
+    fn ensure_completed(&self, said: &Diagnostics) -> Result<(), Failure> {
         self.warn(said);
-        let mut reasons = self.reasons(said);
+        let mut reasons = self.format_errors(said);
         if reasons.is_empty() {
             return Ok(());
         }
         reasons.push("The action was not recorded as complete. The next `pulumi up` will run it again.".to_owned());
-        Err(self.failed(&reasons))
+        Err(self.provider_failure(&reasons))
     }
 
     /// Builds the state from the inputs of the last run.
-    fn recorded(&self, wanted: Wanted) -> Result<Applied, Failure> {
-        let Wanted { config, own } = wanted;
+    fn action_state(&self, wanted: ActionInputs) -> Result<AppliedResource, Failure> {
+        let ActionInputs { config, own } = wanted;
         let mut applied = if self.is_preview() {
             let outputs = outputs::for_programs(outputs::root(&config, self.fields()));
-            Applied { id: self.id_of(&config), outputs, left_out: Vec::new() }
+            AppliedResource { id: self.resource_id(&config), outputs, left_out: Vec::new() }
         } else {
-            self.kept(&Prior::new(config, Bytes::new()))?
+            self.encode_state(&PriorState::new(config, Bytes::new()))?
         };
         applied.outputs.extend(own);
         Ok(applied)
@@ -171,13 +177,13 @@ impl EngineRequest {
 }
 
 /// The converted inputs of an action.
-struct Wanted {
+struct ActionInputs {
     config: Value,
     /// The triggers, which are not sent to the provider.
     own: PropertyMap,
 }
 
 /// Normalizes a property for comparison: unwraps secrets and treats null as absent.
-fn present(properties: &PropertyMap, name: &str) -> Option<PropertyValue> {
+fn normalized_property(properties: &PropertyMap, name: &str) -> Option<PropertyValue> {
     properties.get(name).filter(|value| !value.is_null()).map(PropertyValue::without_secrets)
 }

@@ -7,53 +7,65 @@ use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::schema::{Block, Schema};
 
-use super::plan::{Applied, Plan};
-use super::prior::Prior;
+use super::plan::{AppliedResource, Plan};
+use super::prior::PriorState;
 use super::{Edit, EngineRequest, timeouts};
 use crate::deployment::objects::Stage;
 use crate::errors::{Failure, Incomplete};
 use crate::property_value::PropertyMap;
-use crate::state::{Attempted, Status};
+use crate::state::{AttemptedChanges, Status};
 
 impl EngineRequest {
     /// Applies a plan. If the object exists after a failure, the error carries the state to store.
-    pub(crate) async fn apply(&self, plan: Plan, inputs: &PropertyMap) -> Result<Applied, Failure> {
+    pub(crate) async fn apply(&self, plan: Plan, inputs: &PropertyMap) -> Result<AppliedResource, Failure> {
         let request = ApplyResourceChangeRequest {
             planned_identity: plan.identity.clone().map(Into::into),
             ..self.apply_request(&plan.prior, plan.planned.clone(), plan.config.clone(), plan.private.clone())
         };
         let is_bridged_update = self.is_bridged() && plan.action != Action::Create;
-        let response = match self.ask(|provider, call| provider.apply_resource_change(call, request)).await {
+        let response = match self.call_provider(|provider, call| provider.apply_resource_change(call, request)).await {
             Ok(response) => response,
             // A provider that crashed may have made part of the change.
             Err(failure) if is_bridged_update => {
-                let Some((state, status)) = self.after_failed_update(&plan, None).await else { return Err(failure) };
-                return Err(self.incomplete(self.kept(&state)?, &status, inputs, vec![failure.to_string()]));
+                let Some((state, status)) = self.state_after_failed_update(&plan, None).await else {
+                    return Err(failure);
+                };
+                return Err(self.incomplete_error(
+                    self.encode_state(&state)?,
+                    &status,
+                    inputs,
+                    vec![failure.to_string()],
+                ));
             }
             Err(failure) => return Err(failure),
         };
         let provider_failed = response.diagnostics.has_errors();
-        let mut reasons = self.reasons(&response.diagnostics);
+        let mut reasons = self.format_errors(&response.diagnostics);
         let returned = self.returned_state(self.schema()?, &plan, &response, &mut reasons);
         self.warn(&response.diagnostics);
         let outcome = match returned {
             Some(state) if reasons.is_empty() => Some((state, Status::Ready)),
             returned if is_bridged_update && (provider_failed || returned.is_none()) => {
-                self.after_failed_update(&plan, returned).await
+                self.state_after_failed_update(&plan, returned).await
             }
             None => None,
             Some(state) if state.is_same_state(&plan.prior) => None,
             Some(state) if !self.is_bridged() && state.is_repairable() => Some((state, Status::Ready)),
             Some(state) if provider_failed => Some((state, Status::Tainted)),
-            Some(state) => Some((state, Status::Unconfirmed(Attempted::new()))),
+            Some(state) => Some((state, Status::Unconfirmed(AttemptedChanges::new()))),
         };
-        let Some((state, status)) = outcome else { return Err(self.failed(&reasons)) };
-        let applied = self.kept(&state)?;
+        let Some((state, status)) = outcome else { return Err(self.provider_failure(&reasons)) };
+        let applied = self.encode_state(&state)?;
         reasons.extend(applied.left_out.iter().cloned());
         if reasons.is_empty() {
             return Ok(applied);
         }
-        Err(self.incomplete(applied, &status, inputs, reasons.iter().map(|reason| self.reason(reason)).collect()))
+        Err(self.incomplete_error(
+            applied,
+            &status,
+            inputs,
+            reasons.iter().map(|reason| self.format_reason(reason)).collect(),
+        ))
     }
 
     /// Records an object that was created or updated.
@@ -64,14 +76,14 @@ impl EngineRequest {
     }
 
     /// An error that makes the engine store `applied` with the given mark.
-    pub(super) fn incomplete(
+    pub(super) fn incomplete_error(
         &self,
-        applied: Applied,
+        applied: AppliedResource,
         status: &Status,
         inputs: &PropertyMap,
         reasons: Vec<String>,
     ) -> Failure {
-        let Applied { id, outputs: mut properties, .. } = applied;
+        let AppliedResource { id, outputs: mut properties, .. } = applied;
         let (inputs, refresh_before_update) = (inputs.clone(), self.package.options.refresh_before_update);
         match status.mark(&mut properties) {
             Ok(()) => {
@@ -88,7 +100,7 @@ impl EngineRequest {
         plan: &Plan,
         response: &ApplyResourceChangeResponse,
         reasons: &mut Vec<String>,
-    ) -> Option<Prior> {
+    ) -> Option<PriorState> {
         let (block, ty) = (&schema.block, self.state_type(schema));
         // An apply without changes must still return an object.
         let expected = if plan.action == Action::NoOp { Action::Update } else { plan.action };
@@ -99,21 +111,21 @@ impl EngineRequest {
                 state.with_attribute(name, value)
             })
         });
-        self.learn_from(&actual);
+        self.register_value_secrets(&actual);
         if actual.is_null() {
             if reasons.is_empty() {
-                *reasons = self.broken(&rules::known_after_apply(expected, &actual));
+                *reasons = self.format_violations(&rules::known_after_apply(expected, &actual));
             }
             return None;
         }
         let nonconforming = rules::object_conforms(block, &actual);
         if !nonconforming.is_empty() {
-            reasons.extend(self.broken(&nonconforming));
-            actual = self.salvaged(&actual, &nonconforming)?;
+            reasons.extend(self.format_violations(&nonconforming));
+            actual = self.salvage_state(&actual, &nonconforming)?;
         }
         let mut violations = rules::known_after_apply(expected, &actual);
         violations.extend(rules::write_only_null(block, &actual));
-        let (identity, invalid_identity) = self.identity_in(response.new_identity.as_ref(), false);
+        let (identity, invalid_identity) = self.decode_identity(response.new_identity.as_ref(), false);
         // A partial result need not match the plan or have a complete identity.
         if reasons.is_empty() {
             if !plan.legacy {
@@ -121,18 +133,18 @@ impl EngineRequest {
             }
             violations.extend(invalid_identity);
         }
-        reasons.extend(self.broken(&violations));
+        reasons.extend(self.format_violations(&violations));
         let actual = planning::unknowns_as_null(&planning::write_only_nulled(block, &actual));
-        let actual = timeouts::restored(actual, plan.timeouts.as_ref());
-        let value = self.marked(&actual, &plan.config, &plan.prior.value);
+        let actual = timeouts::restore_timeouts(actual, plan.timeouts.as_ref());
+        let value = self.copy_secret_marks(&actual, &plan.config, &plan.prior.value);
         let private = response.private.clone();
         let private_is_secret =
             has_write_only(block, &plan.config) || (plan.prior.private_is_secret && plan.prior.private == private);
-        Some(Prior { value, private, private_is_secret, identity })
+        Some(PriorState { value, private, private_is_secret, identity })
     }
 
     /// Replaces the attributes that violate the schema with null, so that the object and its ID can be stored.
-    fn salvaged(&self, actual: &Value, violations: &[rules::Violation]) -> Option<Value> {
+    fn salvage_state(&self, actual: &Value, violations: &[rules::Violation]) -> Option<Value> {
         actual.as_entries()?;
         Some(Value::object(self.fields().fields().map(|field| {
             let invalid = violations.iter().any(|violation| violation.path.first_attribute() == Some(&field.terraform));

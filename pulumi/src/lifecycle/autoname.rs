@@ -15,44 +15,44 @@ use crate::proto::pulumirpc::check_request::autonaming_options::Mode;
 use crate::proto::pulumirpc::{CheckFailure, CheckRequest};
 
 /// The maximum length of a generated name. Providers enforce any lower limit themselves.
-const LONGEST_NAME: usize = 255;
+const MAX_NAME_LENGTH: usize = 255;
 
 /// The number of hex digits in the random suffix.
 const SUFFIX_LENGTH: usize = 7;
 
 /// The auto-naming parameters of a Check request.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Naming {
+pub(crate) struct AutonamingOptions {
     old_inputs: PropertyMap,
     pub(super) old_outputs: PropertyMap,
     seed: Vec<u8>,
-    wish: Wish,
+    wish: AutonamingMode,
 }
 
 /// The user's `pulumi:autonaming` setting.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-enum Wish {
+enum AutonamingMode {
     /// Not configured.
     #[default]
-    Unsaid,
+    Unspecified,
     /// Use this name.
     Name(String),
     /// Do not generate a name.
     Disabled,
 }
 
-impl Naming {
+impl AutonamingOptions {
     pub(crate) fn new(request: &CheckRequest, old_inputs: PropertyMap, old_outputs: PropertyMap) -> Self {
-        let wish = request.autonaming.as_ref().map_or(Wish::Unsaid, |options| match options.mode() {
-            Mode::Disable => Wish::Disabled,
-            Mode::Propose | Mode::Enforce => Wish::Name(options.proposed_name.clone()),
+        let wish = request.autonaming.as_ref().map_or(AutonamingMode::Unspecified, |options| match options.mode() {
+            Mode::Disable => AutonamingMode::Disabled,
+            Mode::Propose | Mode::Enforce => AutonamingMode::Name(options.proposed_name.clone()),
         });
         Self { old_inputs, old_outputs, seed: request.random_seed.clone(), wish }
     }
 
     /// Whether a new object gets a generated name.
     pub(super) fn is_enabled(&self) -> bool {
-        self.wish != Wish::Disabled
+        self.wish != AutonamingMode::Disabled
     }
 
     /// Whether the inputs are for an object that does not exist yet: a new resource or a replacement.
@@ -66,13 +66,17 @@ impl EngineRequest {
     ///
     /// # Errors
     /// A name is required, but auto-naming is disabled or impossible.
-    pub(super) fn autoname(&self, inputs: &mut PropertyMap, naming: &Naming) -> Result<Vec<Arc<str>>, CheckFailure> {
+    pub(super) fn autoname(
+        &self,
+        inputs: &mut PropertyMap,
+        naming: &AutonamingOptions,
+    ) -> Result<Vec<Arc<str>>, CheckFailure> {
         let mut named = Vec::new();
         for field in self.fields().fields().filter(|field| field.is_autonamed()) {
             if inputs.get(&*field.pulumi).is_some_and(|given| !given.is_null()) {
                 continue;
             }
-            match self.made_up_name(field, naming) {
+            match self.generate_name(field, naming) {
                 Ok(name) => {
                     inputs.insert(field.pulumi.to_string(), name);
                     named.push(Arc::clone(&field.pulumi));
@@ -85,7 +89,7 @@ impl EngineRequest {
         Ok(named)
     }
 
-    fn made_up_name(&self, field: &Field, naming: &Naming) -> Result<PropertyValue, String> {
+    fn generate_name(&self, field: &Field, naming: &AutonamingOptions) -> Result<PropertyValue, String> {
         if let Some(kept) = naming.old_inputs.get(&*field.pulumi)
             && matches!(kept.plain(), PropertyValue::String(_))
         {
@@ -99,24 +103,26 @@ impl EngineRequest {
                 .ok_or_else(|| "a name is required because an existing resource cannot be auto-named".to_owned());
         }
         let name = match &naming.wish {
-            Wish::Disabled => {
+            AutonamingMode::Disabled => {
                 return Err("a name is required because auto-naming is disabled by `pulumi:autonaming`".to_owned());
             }
-            Wish::Name(name) => name.clone(),
-            Wish::Unsaid => format!("{}-{}", self.subject.name, suffix(&naming.seed, &self.subject.urn)),
+            AutonamingMode::Name(name) => name.clone(),
+            AutonamingMode::Unspecified => {
+                format!("{}-{}", self.subject.name, name_suffix(&naming.seed, &self.subject.urn))
+            }
         };
-        if name.len() > LONGEST_NAME {
+        if name.len() > MAX_NAME_LENGTH {
             let length = name.len();
             return Err(format!(
                 "a name is required because the auto-generated name is too long ({length} characters, maximum \
-                 {LONGEST_NAME})"
+                 {MAX_NAME_LENGTH})"
             ));
         }
         Ok(PropertyValue::String(name))
     }
 
     /// Whether a name looks auto-generated, in which case a replacement gets a different one.
-    pub(super) fn is_made_up(&self, name: &str) -> bool {
+    pub(super) fn is_generated_name(&self, name: &str) -> bool {
         let suffix = name.strip_prefix(&*self.subject.name).and_then(|rest| rest.strip_prefix('-'));
         let is_digit = |byte: u8| byte.is_ascii_digit() || matches!(byte, b'a'..=b'f');
         suffix.is_some_and(|suffix| suffix.len() == SUFFIX_LENGTH && suffix.bytes().all(is_digit))
@@ -124,7 +130,7 @@ impl EngineRequest {
 }
 
 /// Generates a name suffix. It is deterministic given a seed, which update plans store, and random otherwise.
-fn suffix(seed: &[u8], urn: &str) -> String {
+fn name_suffix(seed: &[u8], urn: &str) -> String {
     let digest = match seed {
         [] => format!("{:016x}", RandomState::new().hash_one(urn)),
         seed => hex::encode(Sha256::new().chain_update(seed).chain_update(urn).finalize()),
@@ -138,9 +144,9 @@ mod tests {
 
     #[test]
     fn suffix_is_deterministic_with_seed() {
-        assert_eq!(suffix(b"seed", "urn:a"), suffix(b"seed", "urn:a"));
-        assert_ne!(suffix(b"seed", "urn:a"), suffix(b"seed", "urn:b"));
-        assert_ne!(suffix(b"seed", "urn:a"), suffix(b"other", "urn:a"));
-        assert_eq!(suffix(&[], "urn:a").len(), SUFFIX_LENGTH);
+        assert_eq!(name_suffix(b"seed", "urn:a"), name_suffix(b"seed", "urn:a"));
+        assert_ne!(name_suffix(b"seed", "urn:a"), name_suffix(b"seed", "urn:b"));
+        assert_ne!(name_suffix(b"seed", "urn:a"), name_suffix(b"other", "urn:a"));
+        assert_eq!(name_suffix(&[], "urn:a").len(), SUFFIX_LENGTH);
     }
 }

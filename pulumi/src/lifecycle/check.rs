@@ -9,16 +9,16 @@ use denobridge_core::provider::*;
 use denobridge_core::{Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 
-use super::{CAPABILITIES, EngineRequest, Naming, unknowns};
+use super::{AutonamingOptions, CAPABILITIES, EngineRequest, unknowns};
 use crate::assets;
-use crate::errors::{Failure, diagnostic_text};
+use crate::errors::{Failure, format_diagnostic};
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::inputs;
 
 /// Validated inputs, converted for the provider.
 #[derive(Clone, Debug)]
-pub(crate) struct Checked {
+pub(crate) struct CheckedInputs {
     /// The configuration.
     pub(crate) config: Value,
     /// The Pulumi-only [`own`](denobridge_sdk_gen::ComponentNames::own) inputs, which are not sent to the provider.
@@ -30,9 +30,9 @@ impl EngineRequest {
     pub(crate) async fn check(
         &self,
         inputs: PropertyMap,
-        naming: &Naming,
+        naming: &AutonamingOptions,
     ) -> Result<(PropertyMap, Vec<CheckFailure>), Failure> {
-        self.learn(&[&inputs]);
+        self.register_secrets(&[&inputs]);
         self.end_probes();
         let given = inputs.clone();
         let mut inputs = inputs;
@@ -40,10 +40,10 @@ impl EngineRequest {
             Ok(named) => (named, None),
             Err(refused) => (Vec::new(), Some(refused)),
         };
-        let mut failures = self.checked(&inputs).await?.err().unwrap_or_default();
+        let mut failures = self.check_inputs(&inputs).await?.err().unwrap_or_default();
         // A generated name may conflict with `name_prefix` or break the provider's naming rules. Such errors are not
         // the user's, so validate again without the name.
-        if !failures.is_empty() && !named.is_empty() && self.checked(&given).await?.is_ok() {
+        if !failures.is_empty() && !named.is_empty() && self.check_inputs(&given).await?.is_ok() {
             (inputs, failures, named) = (given, Vec::new(), Vec::new());
         }
         if let Some(refused) = refused {
@@ -62,16 +62,19 @@ impl EngineRequest {
         if let Some(old) = previous.filter(|_| naming.is_new() && failures.is_empty() && !self.is_action()) {
             self.begin_replacement(&old, inputs.clone()).await?;
         }
-        Ok((secret_inputs(inputs, self.fields()), failures))
+        Ok((mark_secret_inputs(inputs, self.fields()), failures))
     }
 
     /// Returns the validated inputs or the validation failures.
-    pub(crate) async fn checked(&self, inputs: &PropertyMap) -> Result<Result<Checked, Vec<CheckFailure>>, Failure> {
+    pub(crate) async fn check_inputs(
+        &self,
+        inputs: &PropertyMap,
+    ) -> Result<Result<CheckedInputs, Vec<CheckFailure>>, Failure> {
         let mut loaded = inputs.clone();
         assets::load(&mut loaded).await?;
-        let own_names = self.own_names();
-        let own = take_own(&mut loaded, &own_names);
-        self.warn_of_unknown(&self.take_unknown(&mut loaded));
+        let own_names = self.pulumi_only_names();
+        let own = take_pulumi_inputs(&mut loaded, &own_names);
+        self.warn_unknown_properties(&self.take_unknown(&mut loaded));
         let (own, mut errors) = inputs::root(&own, &own_names, inputs::Origin::Program);
         let (config, further) = self.config(&loaded);
         errors.extend(further);
@@ -87,45 +90,49 @@ impl EngineRequest {
             });
             return Ok(Err(failures.collect()));
         }
-        let checked = Checked { config, own };
+        let checked = CheckedInputs { config, own };
         // The update validates these blocks when they are known.
         let block = &self.schema()?.block;
         let diagnostics = self.validate(&checked).await?.into_iter();
-        let failures =
-            self.told(&diagnostics.filter(|it| !unknowns::blames_unknown_blocks(block, &checked.config, it)).collect());
+        let failures = self.report_diagnostics(
+            &diagnostics.filter(|it| !unknowns::refers_to_unknown_blocks(block, &checked.config, it)).collect(),
+        );
         Ok(if failures.is_empty() { Ok(checked) } else { Err(failures) })
     }
 
     /// Calls the provider's validation RPC.
-    pub(crate) async fn validate(&self, checked: &Checked) -> Result<Diagnostics, Failure> {
+    pub(crate) async fn validate(&self, checked: &CheckedInputs) -> Result<Diagnostics, Failure> {
         let type_name = Arc::clone(&self.type_name);
         let config = DynamicValue::from(checked.config.clone());
-        macro_rules! ask {
+        macro_rules! call_provider {
             ($procedure:ident($request:expr)) => {{
                 let request = $request;
-                self.ask(|provider, call| provider.$procedure(call, request)).await?.diagnostics
+                self.call_provider(|provider, call| provider.$procedure(call, request)).await?.diagnostics
             }};
         }
         let diagnostics = match self.kind() {
-            None => ask!(validate_provider_config(ValidateProviderConfigRequest { config })),
-            Some(ComponentKind::Resource) => ask!(validate_resource_config(ValidateResourceConfigRequest {
+            None => call_provider!(validate_provider_config(ValidateProviderConfigRequest { config })),
+            Some(ComponentKind::Resource) => call_provider!(validate_resource_config(ValidateResourceConfigRequest {
                 type_name,
                 config,
                 client_capabilities: CAPABILITIES
             })),
             Some(ComponentKind::DataSource) => {
-                ask!(validate_data_resource_config(ValidateDataResourceConfigRequest { type_name, config }))
+                call_provider!(validate_data_resource_config(ValidateDataResourceConfigRequest { type_name, config }))
             }
             Some(ComponentKind::EphemeralResource) => {
-                ask!(validate_ephemeral_resource_config(ValidateEphemeralResourceConfigRequest { type_name, config }))
+                call_provider!(validate_ephemeral_resource_config(ValidateEphemeralResourceConfigRequest {
+                    type_name,
+                    config
+                }))
             }
             Some(ComponentKind::Action) => {
-                ask!(validate_action_config(ValidateActionConfigRequest { type_name, config }))
+                call_provider!(validate_action_config(ValidateActionConfigRequest { type_name, config }))
             }
             Some(ComponentKind::ListResource) => {
                 let own = |name: &str| checked.own.attribute(name).cloned().map(DynamicValue::from).unwrap_or_default();
                 let (include_resource_object, limit) = (own("include_resource"), own("limit"));
-                ask!(validate_list_resource_config(ValidateListResourceConfigRequest {
+                call_provider!(validate_list_resource_config(ValidateListResourceConfigRequest {
                     type_name,
                     config,
                     include_resource_object,
@@ -135,17 +142,17 @@ impl EngineRequest {
             // Functions have no validation RPC.
             Some(ComponentKind::Function) => Diagnostics::new(),
         };
-        self.learn_from(&checked.config);
+        self.register_value_secrets(&checked.config);
         Ok(diagnostics)
     }
 
     /// Converts error diagnostics to check failures, and logs warnings.
-    pub(crate) fn told(&self, diagnostics: &Diagnostics) -> Vec<CheckFailure> {
+    pub(crate) fn report_diagnostics(&self, diagnostics: &Diagnostics) -> Vec<CheckFailure> {
         self.warn(diagnostics);
         let mut failures: Vec<CheckFailure> = Vec::new();
         let mut seen = HashSet::new();
         for error in diagnostics.errors() {
-            let text = self.worded(&diagnostic_text(error, &ObjectNames::default()));
+            let text = self.translate_message(&format_diagnostic(error, &ObjectNames::default()));
             let failure = self.failure(&error.attribute, &text);
             // Some providers repeat an error for each list element.
             if seen.insert((failure.property.clone(), failure.reason.clone())) {
@@ -161,7 +168,7 @@ impl EngineRequest {
 }
 
 /// Removes and returns the Pulumi-only inputs.
-pub(crate) fn take_own(inputs: &mut PropertyMap, own: &ObjectNames) -> PropertyMap {
+pub(crate) fn take_pulumi_inputs(inputs: &mut PropertyMap, own: &ObjectNames) -> PropertyMap {
     own.fields().filter_map(|field| inputs.remove_entry(&*field.pulumi)).collect()
 }
 
@@ -174,13 +181,13 @@ pub(crate) fn failure(path: &PropertyPath, reason: &str) -> CheckFailure {
 }
 
 /// Marks sensitive and write-only inputs as secret, because Pulumi stores inputs.
-pub(crate) fn secret_inputs(inputs: PropertyMap, names: &ObjectNames) -> PropertyMap {
+pub(crate) fn mark_secret_inputs(inputs: PropertyMap, names: &ObjectNames) -> PropertyMap {
     inputs
         .into_iter()
         .map(|(name, value)| {
             let value = match names.by_pulumi(&name) {
                 Some(field) if field.sensitive && !matches!(value, PropertyValue::Null) => value.into_secret(),
-                Some(field) => secret_parts(value, &field.shape),
+                Some(field) => mark_nested_secrets(value, &field.shape),
                 None => value,
             };
             (name, value)
@@ -188,22 +195,26 @@ pub(crate) fn secret_inputs(inputs: PropertyMap, names: &ObjectNames) -> Propert
         .collect()
 }
 
-fn secret_parts(value: PropertyValue, shape: &Shape) -> PropertyValue {
+fn mark_nested_secrets(value: PropertyValue, shape: &Shape) -> PropertyValue {
     match (value, shape) {
         (PropertyValue::Secret(inner), _) => PropertyValue::Secret(inner),
         (PropertyValue::Output(Output { value: Some(inner), secret, dependencies }), shape) => {
-            let value = Some(Box::new(secret_parts(*inner, shape)));
+            let value = Some(Box::new(mark_nested_secrets(*inner, shape)));
             PropertyValue::Output(Output { value, secret, dependencies })
         }
-        (PropertyValue::Object(entries), Shape::Object(names)) => PropertyValue::Object(secret_inputs(entries, names)),
-        (PropertyValue::Object(entries), Shape::Map(element)) => {
-            PropertyValue::Object(entries.into_iter().map(|(key, value)| (key, secret_parts(value, element))).collect())
+        (PropertyValue::Object(entries), Shape::Object(names)) => {
+            PropertyValue::Object(mark_secret_inputs(entries, names))
         }
+        (PropertyValue::Object(entries), Shape::Map(element)) => PropertyValue::Object(
+            entries.into_iter().map(|(key, value)| (key, mark_nested_secrets(value, element))).collect(),
+        ),
         (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
-            PropertyValue::Array(items.into_iter().map(|item| secret_parts(item, element)).collect())
+            PropertyValue::Array(items.into_iter().map(|item| mark_nested_secrets(item, element)).collect())
         }
         // A flattened list or set is represented by its single element.
-        (value @ PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => secret_parts(value, element),
+        (value @ PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
+            mark_nested_secrets(value, element)
+        }
         (value, _) => value,
     }
 }

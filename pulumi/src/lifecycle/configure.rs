@@ -8,7 +8,7 @@ use denobridge_core::planning;
 use denobridge_core::provider::ConfigureProviderRequest;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-use super::check::{Checked, failure, secret_inputs};
+use super::check::{CheckedInputs, failure, mark_secret_inputs};
 use super::detailed_diff::{Change, DetailedDiff};
 use super::{CAPABILITIES, EngineRequest, SecretInputs, python_names};
 use crate::assets;
@@ -27,12 +27,12 @@ const TERRAFORM_VERSION: &str = "1.14.0";
 impl EngineRequest {
     /// Validates the configuration and returns it in its original encoding.
     pub(crate) async fn check_config(&self, given: PropertyMap) -> Result<(PropertyMap, Vec<CheckFailure>), Failure> {
-        self.learn(&[&given]);
+        self.register_secrets(&[&given]);
         self.deployment.provider().checked = true;
         let (config, errors) = self.provider_config(&given).await?;
         let mut failures: Vec<_> = errors.iter().map(|error| failure(&error.path(), &error.to_string())).collect();
         let unreadable: BTreeSet<_> = failures.iter().map(|failure| failure.property.clone()).collect();
-        let missing = self.missing(&config);
+        let missing = self.missing_settings(&config);
         let missing = missing.iter().filter(|field| !unreadable.contains(&*field.pulumi));
         failures.extend(missing.map(|field| {
             let name = &field.pulumi;
@@ -44,10 +44,14 @@ impl EngineRequest {
             CheckFailure { property: name.to_string(), reason }
         }));
         if failures.is_empty() {
-            let checked = Checked { config, own: Value::object::<&str>([]) };
-            failures.extend(self.told(&self.validate(&checked).await?).into_iter().map(|told| self.located(told)));
+            let checked = CheckedInputs { config, own: Value::object::<&str>([]) };
+            failures.extend(
+                self.report_diagnostics(&self.validate(&checked).await?)
+                    .into_iter()
+                    .map(|told| self.with_setting_source(told)),
+            );
         }
-        Ok((secret_settings(given, self.fields()), failures))
+        Ok((mark_secret_settings(given, self.fields()), failures))
     }
 
     pub(super) fn is_sensitive_setting(&self, field: &Field) -> bool {
@@ -62,7 +66,7 @@ impl EngineRequest {
     }
 
     /// Adds the source of the configuration value to a failure.
-    fn located(&self, failure: CheckFailure) -> CheckFailure {
+    fn with_setting_source(&self, failure: CheckFailure) -> CheckFailure {
         let CheckFailure { property, reason } = failure;
         let place = match &*property {
             "" if self.subject.is_default_provider() => format!("configuration keys `{}:…`", self.package.served.name),
@@ -78,15 +82,15 @@ impl EngineRequest {
     /// Configures the provider. Refresh and destroy take the configuration from state without calling CheckConfig
     /// first.
     pub(crate) async fn configure(&self, given: PropertyMap) -> Result<(), Failure> {
-        self.learn(&[&given]);
+        self.register_secrets(&[&given]);
         self.track_settings(&given);
         let (config, errors) = self.provider_config(&given).await?;
         if !errors.is_empty() {
             let reasons: Vec<_> =
                 errors.iter().map(|error| format!("configuration key `{}`: {error}", error.path())).collect();
-            return Err(self.failed(&reasons));
+            return Err(self.provider_failure(&reasons));
         }
-        let missing = self.missing(&config);
+        let missing = self.missing_settings(&config);
         if !missing.is_empty() {
             let block = &self.package.schema.provider().block;
             let setting = |field: &&Field| {
@@ -101,7 +105,7 @@ impl EngineRequest {
             };
             return Err(Failure::MissingKeys(missing.iter().map(setting).collect()));
         }
-        *self.package.secret_settings.write() = SecretInputs::of_provider(&config);
+        *self.package.secret_settings.write() = SecretInputs::from_provider_config(&config);
         let unknown = !config.is_wholly_known() && !self.conventions().configures_with_unknown_settings();
         self.package.settings_unknown.store(unknown, Ordering::Relaxed);
         if unknown {
@@ -112,19 +116,19 @@ impl EngineRequest {
             config: config.into(),
             client_capabilities: CAPABILITIES,
         };
-        let answer = self.ask(|provider, call| provider.configure_provider(call, request)).await?;
-        self.settle(&answer.diagnostics).or_else(|failure| self.postpone_stored_settings_error(failure))
+        let answer = self.call_provider(|provider, call| provider.configure_provider(call, request)).await?;
+        self.check_diagnostics(&answer.diagnostics).or_else(|failure| self.defer_stored_settings_error(failure))
     }
 
     pub(super) async fn provider_config(&self, given: &PropertyMap) -> Result<(Value, Vec<TranslateError>), Failure> {
         let mut settings = PropertyMap::new();
         let mut errors = Vec::new();
         for (name, value) in given {
-            if self.is_engines_setting(name, value) {
+            if self.is_engine_setting(name, value) {
                 continue;
             }
             let value = match self.fields().by_pulumi(name) {
-                Some(field) => native_form(value, &field.shape),
+                Some(field) => decode_typed_setting(value, &field.shape),
                 None => Ok(value.clone()),
             };
             match value {
@@ -133,7 +137,7 @@ impl EngineRequest {
             }
         }
         // Secrets inside JSON strings are only visible after decoding.
-        self.learn(&[&settings]);
+        self.register_secrets(&[&settings]);
         assets::load(&mut settings).await?;
         let (config, untranslated) = self.config(&settings);
         errors.extend(untranslated);
@@ -143,7 +147,7 @@ impl EngineRequest {
 
     /// Whether a key belongs to the engine. Only its value distinguishes a provider's `version` from the package
     /// version.
-    fn is_engines_setting(&self, name: &str, value: &PropertyValue) -> bool {
+    fn is_engine_setting(&self, name: &str, value: &PropertyValue) -> bool {
         let package_version = || {
             matches!(value.plain(), PropertyValue::String(text) if *text == self.package.served.version)
                 || value.is_null()
@@ -153,7 +157,7 @@ impl EngineRequest {
     }
 
     /// Required settings that have no value.
-    fn missing(&self, config: &Value) -> Vec<&Field> {
+    fn missing_settings(&self, config: &Value) -> Vec<&Field> {
         let empty = |value: &Value| {
             value.is_null() || (value.is_known() && value.as_elements().is_some_and(<[Value]>::is_empty))
         };
@@ -175,10 +179,10 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
         if is_engine_key(name) {
             continue;
         }
-        let change = match (present(old, name), present(new, name)) {
+        let change = match (normalized_setting(old, name), normalized_setting(new, name)) {
             (None, Some(_)) => Change::Add,
             (Some(_), None) => Change::Delete,
-            (Some(before), Some(after)) if !same_setting(&before, &after) => Change::Update,
+            (Some(before), Some(after)) if !is_same_setting(&before, &after) => Change::Update,
             _ => continue,
         };
         let path: PropertyPath = [PropertyStep::Name(name.as_str().into())].into_iter().collect();
@@ -188,8 +192,9 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
         // Left to itself, the engine reports an update whenever the settings are not identical. That is right for a new
         // version and for a value that must now be encrypted, but not for the Go bridge's encoding of the same value.
         let is_secret = |value: &PropertyValue| value.contains_secret() || decoded_setting(value).contains_secret();
-        let must_store = ENGINE_SETTINGS.iter().any(|name| present(old, name) != present(new, name))
-            || new.iter().any(|(name, value)| value.contains_secret() && !old.get(name).is_some_and(is_secret));
+        let must_store =
+            ENGINE_SETTINGS.iter().any(|name| normalized_setting(old, name) != normalized_setting(new, name))
+                || new.iter().any(|(name, value)| value.contains_secret() && !old.get(name).is_some_and(is_secret));
         let changes = if must_store || old == new { DiffChanges::DiffUnknown } else { DiffChanges::DiffNone };
         return DiffResponse { changes: changes.into(), ..DiffResponse::default() };
     }
@@ -202,12 +207,12 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
     }
 }
 
-fn present(settings: &PropertyMap, name: &str) -> Option<PropertyValue> {
+fn normalized_setting(settings: &PropertyMap, name: &str) -> Option<PropertyValue> {
     settings.get(name).filter(|value| !value.is_null()).map(PropertyValue::without_secrets)
 }
 
 /// Compares two settings, either of which may be JSON-encoded.
-fn same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
+fn is_same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
     let [old, new] = [before, after].map(|value| decoded_setting(value).without_secrets());
     match (before, after) {
         // "1.10" and "1.1" are different strings.
@@ -225,24 +230,24 @@ fn decoded_setting(value: &PropertyValue) -> PropertyValue {
 }
 
 /// Marks sensitive settings as secret. A JSON string that contains a sensitive or secret value becomes entirely secret.
-fn secret_settings(settings: PropertyMap, names: &ObjectNames) -> PropertyMap {
+fn mark_secret_settings(settings: PropertyMap, names: &ObjectNames) -> PropertyMap {
     let holds_secret = |name: &str, text: &str| {
         let Some(field) = names.by_pulumi(name) else { return false };
-        let Ok(value) = native_form(&text.into(), &field.shape) else { return false };
-        let inside = secret_inputs(PropertyMap::from([(name.to_owned(), value)]), names);
+        let Ok(value) = decode_typed_setting(&text.into(), &field.shape) else { return false };
+        let inside = mark_secret_inputs(PropertyMap::from([(name.to_owned(), value)]), names);
         inside.values().any(PropertyValue::contains_secret)
     };
     let settings = settings.into_iter().map(|(name, value)| {
         let secret = matches!(&value, PropertyValue::String(text) if holds_secret(&name, text));
         if secret { (name, value.into_secret()) } else { (name, value) }
     });
-    secret_inputs(settings.collect(), names)
+    mark_secret_inputs(settings.collect(), names)
 }
 
 /// Decodes a setting. Stack configuration and some SDKs encode non-string values as JSON, which can contain secrets.
-fn native_form(value: &PropertyValue, shape: &Shape) -> Result<PropertyValue, &'static str> {
+fn decode_typed_setting(value: &PropertyValue, shape: &Shape) -> Result<PropertyValue, &'static str> {
     match value {
-        PropertyValue::Secret(inner) => native_form(inner, shape).map(PropertyValue::into_secret),
+        PropertyValue::Secret(inner) => decode_typed_setting(inner, shape).map(PropertyValue::into_secret),
         PropertyValue::String(text) => match shape {
             Shape::String => Ok(value.clone()),
             // An empty string means unset.
@@ -280,14 +285,14 @@ mod tests {
     fn decodes_native_and_json_settings() {
         let list = Shape::List(Arc::new(Shape::String));
         let native = PropertyValue::Array(vec!["a".into()]);
-        assert_eq!(native_form(&native, &list), Ok(native.clone()));
-        assert_eq!(native_form(&r#"["a"]"#.into(), &list), Ok(native.clone()));
+        assert_eq!(decode_typed_setting(&native, &list), Ok(native.clone()));
+        assert_eq!(decode_typed_setting(&r#"["a"]"#.into(), &list), Ok(native.clone()));
         let secret = format!(r#"[{{"{}":"1b47061264138c4ac30d75fd1eb44270","value":"a"}}]"#, wire::SIGNATURE_KEY);
         let expected = PropertyValue::Array(vec![PropertyValue::from("a").into_secret()]);
-        assert_eq!(native_form(&secret.as_str().into(), &list), Ok(expected));
-        assert_eq!(native_form(&"".into(), &list), Ok(PropertyValue::Null));
-        assert!(native_form(&"[".into(), &list).is_err());
-        assert_eq!(native_form(&"[".into(), &Shape::String), Ok("[".into()));
+        assert_eq!(decode_typed_setting(&secret.as_str().into(), &list), Ok(expected));
+        assert_eq!(decode_typed_setting(&"".into(), &list), Ok(PropertyValue::Null));
+        assert!(decode_typed_setting(&"[".into(), &list).is_err());
+        assert_eq!(decode_typed_setting(&"[".into(), &Shape::String), Ok("[".into()));
     }
 
     #[test]

@@ -16,16 +16,16 @@ use thiserror::Error;
 use tokio_util::sync::CancellationToken;
 
 use super::apply::has_write_only;
-use super::check::secret_inputs;
-use super::found_inputs::derived_inputs;
-use super::import_inputs::Rejected;
-use super::prior::Prior;
-use super::{EngineRequest, Limits, Subject, Surroundings};
+use super::check::mark_secret_inputs;
+use super::derived_inputs::derived_inputs;
+use super::import_inputs::RejectedInput;
+use super::prior::PriorState;
+use super::{EngineRequest, OperationContext, Subject, Timeouts};
 use crate::engine::EngineLog;
 use crate::errors::Failure;
 use crate::package::{LoadedPackage, ServedPackage};
 use crate::property_value::{AssetContent, PropertyMap, PropertyValue};
-use crate::state::{self, Kept, Status};
+use crate::state::{self, StateMetadata, Status};
 use crate::translate::align;
 
 /// The reason why a resource cannot be converted. The message contains no secret.
@@ -45,7 +45,7 @@ pub struct TerraformObject {
     /// The attributes in the current schema, with marks on the secret ones.
     pub value: Value,
     /// The schema version, private data and identity.
-    pub kept: Kept,
+    pub kept: StateMetadata,
     /// Whether the object must be replaced.
     pub tainted: bool,
 }
@@ -64,7 +64,7 @@ pub struct PulumiObject {
 /// Converts the resources and the configuration of one package.
 pub struct Converter {
     package: Arc<LoadedPackage>,
-    surroundings: Surroundings,
+    surroundings: OperationContext,
 }
 
 impl Converter {
@@ -74,12 +74,12 @@ impl Converter {
     /// The provider returns no schema.
     pub async fn new(call: &Call, served: ServedPackage) -> Result<Self, ConversionError> {
         let package = LoadedPackage::load(call, served, false).await.map_err(Failure::from)?;
-        let surroundings = Surroundings {
+        let surroundings = OperationContext {
             engine: EngineLog::new(None),
             deployment: Arc::default(),
             cancellation: CancellationToken::new(),
             interrupt: CancellationToken::new(),
-            limits: Limits { timeout: None, grace: Duration::ZERO },
+            limits: Timeouts { timeout: None, grace: Duration::ZERO },
         };
         Ok(Self { package: Arc::new(package), surroundings })
     }
@@ -100,7 +100,7 @@ impl Converter {
         }
         let subject = Subject::new(String::new(), name.to_owned(), token.to_owned());
         let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
-        let request = EngineRequest::on_resource(PulumiMethod::Read, package, subject, surroundings)?.speculative();
+        let request = EngineRequest::for_resource(PulumiMethod::Read, package, subject, surroundings)?.speculative();
         Ok((request.kind() == Some(ComponentKind::Resource)).then_some(ResourceConverter(request)))
     }
 
@@ -108,7 +108,7 @@ impl Converter {
     #[doc(hidden)]
     pub async fn configure(&self, settings: PropertyMap) -> Result<(), ConversionError> {
         let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
-        let request = EngineRequest::on_provider(PulumiMethod::Configure, package, Subject::default(), surroundings);
+        let request = EngineRequest::for_provider(PulumiMethod::Configure, package, Subject::default(), surroundings);
         let (settings, failures) = request.speculative().check_config(settings).await?;
         match failures.first() {
             Some(failure) => Err(ConversionError(failure.reason.clone())),
@@ -122,7 +122,7 @@ impl Converter {
     /// An input does not match the schema.
     pub async fn settings(&self, inputs: &PropertyMap) -> Result<Value, ConversionError> {
         let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
-        let request = EngineRequest::on_provider(PulumiMethod::CheckConfig, package, Subject::default(), surroundings);
+        let request = EngineRequest::for_provider(PulumiMethod::CheckConfig, package, Subject::default(), surroundings);
         let (config, errors) = request.provider_config(inputs).await?;
         match errors.first() {
             Some(error) => Err(ConversionError(format!("invalid provider setting `{}`: {error}", error.path()))),
@@ -156,17 +156,17 @@ impl ResourceConverter {
     pub async fn decode(&self, version: i64, attributes: &Json) -> Result<(Value, i64), ConversionError> {
         let (request, schema) = (&self.0, self.0.schema()?);
         let ty = request.state_type(schema);
-        request.not_newer("the state", version, schema.version)?;
+        request.ensure_version_supported("the state", version, schema.version)?;
         if version == schema.version
             && let Ok(value) = json::from_json(attributes, &ty)
         {
             return Ok((value, version));
         }
-        request.engine_log().learn_stored(&schema.block, attributes);
+        request.engine_log().register_state_secrets(&schema.block, attributes);
         let raw_state = RawState { json: attributes.to_string().into(), ..RawState::default() };
         let upgrade = UpgradeResourceStateRequest { type_name: Arc::clone(&request.type_name), version, raw_state };
-        let response = request.ask(|provider, call| provider.upgrade_resource_state(call, upgrade)).await?;
-        request.settle(&response.diagnostics)?;
+        let response = request.call_provider(|provider, call| provider.upgrade_resource_state(call, upgrade)).await?;
+        request.check_diagnostics(&response.diagnostics)?;
         Ok((request.decode(&response.upgraded_state, &ty)?, schema.version))
     }
 
@@ -198,25 +198,26 @@ impl ResourceConverter {
         &self,
         object: &TerraformObject,
         configured: Option<PropertyMap>,
-    ) -> Result<(PulumiObject, Vec<Rejected>), ConversionError> {
+    ) -> Result<(PulumiObject, Vec<RejectedInput>), ConversionError> {
         let (request, mut rejected) = (&self.0, Vec::new());
         let is_configured = configured.is_some();
         let mut inputs = configured.unwrap_or_else(|| self.settable(&object.value));
         if request.is_bridged() {
             (inputs, rejected) = request.valid_inputs(&inputs, is_configured).await?;
         }
-        let inputs = secret_inputs(inputs, self.names());
+        let inputs = mark_secret_inputs(inputs, self.names());
         let (config, _) = request.config(&inputs);
         let value = request.with_copies_marked(object.value.clone(), &config);
-        let kept = Kept { private_is_secret: has_write_only(self.block()?, &config), ..object.kept.clone() };
-        let state::Written { mut outputs, left_out } = state::write(request.conventions(), &value, self.names(), &kept);
+        let kept = StateMetadata { private_is_secret: has_write_only(self.block()?, &config), ..object.kept.clone() };
+        let state::EncodedState { mut outputs, left_out } =
+            state::write(request.conventions(), &value, self.names(), &kept);
         if let Some(name) = left_out.first() {
             return Err(ConversionError(format!("`{name}` is nested too deeply for Pulumi")));
         }
         if object.tainted {
             Status::Tainted.mark(&mut outputs).map_err(Failure::from)?;
         }
-        let id = request.own_id(&value).filter(|id| !request.reveals_secret(id, &value));
+        let id = request.id_attribute(&value).filter(|id| !request.reveals_secret(id, &value));
         Ok((PulumiObject { id: id.unwrap_or_else(|| request.subject.name.clone()), inputs, outputs }, rejected))
     }
 
@@ -234,7 +235,7 @@ impl ResourceConverter {
         }
         let mut known = inputs.clone();
         known.retain(|name, _| names.by_pulumi(name).is_some());
-        let stored = Prior::new(object.value.clone(), object.kept.private.clone());
+        let stored = PriorState::new(object.value.clone(), object.kept.private.clone());
         let candidates = candidates.iter().filter_map(|name| names.by_pulumi(name)).collect();
         for field in request.default_inputs(&stored, &known, candidates).await? {
             inputs.remove(&*field.pulumi);
@@ -257,17 +258,18 @@ impl ResourceConverter {
         let (value, kept) = match decoded {
             Some(value) => (align::with_marks_of(&value, &stored.value), stored.kept),
             None => {
-                request.learn(&[&object.inputs, &object.outputs]);
-                let prior = request.prior(&object.outputs, &PropertyMap::new()).await?;
-                let identity = request.kept_identity(prior.identity.as_ref());
-                let kept = Kept { schema_version: schema.version, private: prior.private, identity, ..stored.kept };
+                request.register_secrets(&[&object.inputs, &object.outputs]);
+                let prior = request.prior_state(&object.outputs, &PropertyMap::new()).await?;
+                let identity = request.encode_identity(prior.identity.as_ref());
+                let kept =
+                    StateMetadata { schema_version: schema.version, private: prior.private, identity, ..stored.kept };
                 (prior.value, kept)
             }
         };
         let mut inputs = object.inputs.clone();
-        inputs.values_mut().for_each(forget_asset_paths);
-        let config = request.config_over(inputs, &value, &request.current_paths(ignored))?;
-        let tainted = Status::of(&object.outputs).map_err(Failure::from)? == Status::Tainted;
+        inputs.values_mut().for_each(clear_asset_paths);
+        let config = request.config_with_prior(inputs, &value, &request.current_paths(ignored))?;
+        let tainted = Status::from_outputs(&object.outputs).map_err(Failure::from)? == Status::Tainted;
         Ok((TerraformObject { value, kept, tainted }, config))
     }
 }
@@ -280,12 +282,12 @@ pub fn is_zero(value: &PropertyValue, shape: &Shape) -> bool {
 }
 
 /// The files may have changed since the last update, so their contents must come from the state.
-fn forget_asset_paths(value: &mut PropertyValue) {
+fn clear_asset_paths(value: &mut PropertyValue) {
     match value {
         PropertyValue::Asset(asset) if matches!(asset.content, Some(AssetContent::Path(_))) => asset.content = None,
-        PropertyValue::Secret(inner) => forget_asset_paths(inner),
-        PropertyValue::Array(items) => items.iter_mut().for_each(forget_asset_paths),
-        PropertyValue::Object(entries) => entries.values_mut().for_each(forget_asset_paths),
+        PropertyValue::Secret(inner) => clear_asset_paths(inner),
+        PropertyValue::Array(items) => items.iter_mut().for_each(clear_asset_paths),
+        PropertyValue::Object(entries) => entries.values_mut().for_each(clear_asset_paths),
         _ => {}
     }
 }

@@ -5,7 +5,7 @@ use denobridge_sdk_gen::Field;
 
 use super::EngineRequest;
 use super::changes::is_zero;
-use super::prior::Prior;
+use super::prior::PriorState;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 
@@ -13,7 +13,7 @@ impl EngineRequest {
     /// The `candidates` that `inputs` can omit without a change to `stored`, or to an object that replaces it.
     pub(super) async fn default_inputs<'f>(
         &self,
-        stored: &Prior,
+        stored: &PriorState,
         inputs: &PropertyMap,
         mut candidates: Vec<&'f Field>,
     ) -> Result<Vec<&'f Field>, Failure> {
@@ -23,11 +23,11 @@ impl EngineRequest {
             rest
         };
         let is_blank = |field: &&Field| inputs.get(&*field.pulumi).is_some_and(|value| is_zero(value, &field.shape));
-        let mut created = self.trial_plan(&self.nothing()?, without(&candidates), &[]).await;
+        let mut created = self.trial_plan(&self.null_state()?, without(&candidates), &[]).await;
         if created.is_err() {
             // The provider needs one of the values.
             candidates.retain(is_blank);
-            created = self.trial_plan(&self.nothing()?, without(&candidates), &[]).await;
+            created = self.trial_plan(&self.null_state()?, without(&candidates), &[]).await;
         }
         let created = created?.planned;
         candidates.retain(|field| {
@@ -36,7 +36,7 @@ impl EngineRequest {
                 _ => false,
             }
         });
-        if candidates.is_empty() || self.speculative().checked(&without(&candidates)).await?.is_err() {
+        if candidates.is_empty() || self.speculative().check_inputs(&without(&candidates)).await?.is_err() {
             return Ok(Vec::new());
         }
         let is_unchanged = self.trial_plan(stored, without(&candidates), &[]).await?.action == Action::NoOp;

@@ -4,8 +4,8 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 
-use super::prior::Prior;
-use super::recovery::Current;
+use super::prior::PriorState;
+use super::recovery::CurrentState;
 use super::{Edit, EngineRequest};
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
@@ -28,10 +28,10 @@ impl EngineRequest {
             // An action cannot be undone.
             return Ok(());
         }
-        self.learn_resource(outputs, old_inputs);
+        self.register_resource_secrets(outputs, old_inputs);
         self.require_configured()?;
         self.end_own_probes();
-        let edit = Edit::none(outputs, old_inputs);
+        let edit = Edit::unchanged(outputs, old_inputs);
         if !in_deployment {
             let Some(prior) = self.state_to_delete(&edit).await? else { return Ok(()) };
             return self.destroy(prior).await;
@@ -67,11 +67,13 @@ impl EngineRequest {
     }
 
     /// The object's current state, or `None` if a read finds that it no longer exists.
-    async fn state_to_delete(&self, edit: &Edit<'_>) -> Result<Option<Prior>, Failure> {
-        let stored = self.prior(edit.outputs, edit.old_inputs).await?;
-        match self.current(&stored, edit, false).await {
-            Ok(Current::Stored(prior) | Current::Refreshed(prior) | Current::Verified(prior)) => Ok(Some(prior)),
-            Ok(Current::Gone) => Ok(None),
+    async fn state_to_delete(&self, edit: &Edit<'_>) -> Result<Option<PriorState>, Failure> {
+        let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
+        match self.current_state(&stored, edit, false).await {
+            Ok(CurrentState::Stored(prior) | CurrentState::Refreshed(prior) | CurrentState::Verified(prior)) => {
+                Ok(Some(prior))
+            }
+            Ok(CurrentState::Gone) => Ok(None),
             // A half-created object may be unreadable. That must not make it impossible to delete.
             Err(Failure::Provider(_)) if self.status(edit.outputs)? == Status::Tainted => Ok(Some(stored)),
             Err(failure) => Err(failure),
@@ -82,12 +84,12 @@ impl EngineRequest {
     ///
     /// Terraform deletes an object before it updates the object's dependencies. The engine does so afterwards, when the
     /// state may refer to a dependency by a name that it no longer has.
-    pub(super) async fn destroy(&self, prior: Prior) -> Result<(), Failure> {
+    pub(super) async fn destroy(&self, prior: PriorState) -> Result<(), Failure> {
         let result = self.destroy_once(prior.clone()).await;
         if result.is_err()
             && self.is_bridged()
-            && self.limit_reached().is_none()
-            && let Ok(Some(found)) = self.look(&prior).await
+            && self.timeout_message().is_none()
+            && let Ok(Some(found)) = self.read_state(&prior).await
             && self.outdated_inputs(&prior, &found).count() > 0
         {
             return self.destroy_once(found).await;
@@ -95,12 +97,12 @@ impl EngineRequest {
         result
     }
 
-    async fn destroy_once(&self, prior: Prior) -> Result<(), Failure> {
+    async fn destroy_once(&self, prior: PriorState) -> Result<(), Failure> {
         let schema = self.schema()?;
         let ty = self.state_type(schema);
         // This request has no configuration, so providers read the timeout from the state.
-        let prior = match self.with_limit(&schema.block, &prior.value) {
-            Some(value) => Prior { value, private: self.private_with_limit(&prior.private), ..prior },
+        let prior = match self.with_timeout(&schema.block, &prior.value) {
+            Some(value) => PriorState { value, private: self.private_with_timeout(&prior.private), ..prior },
             None => prior,
         };
         let nothing = Value::null(ty.clone());
@@ -108,19 +110,19 @@ impl EngineRequest {
         let mut planned_identity = None;
         if self.package.schema.capabilities().plan_destroy {
             let request = self.plan_request(&prior, nothing.clone(), nothing.clone());
-            let answer = self.ask(|provider, call| provider.plan_resource_change(call, request)).await?;
-            self.settle(&answer.diagnostics)?;
-            self.require(&rules::deferral(false, answer.deferred))?;
+            let answer = self.call_provider(|provider, call| provider.plan_resource_change(call, request)).await?;
+            self.check_diagnostics(&answer.diagnostics)?;
+            self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
             let planned = self.decode(&answer.planned_state, &ty)?;
-            self.require(&rules::plan_result(&schema.block, &prior.value, &nothing, &planned))?;
+            self.ensure_no_violations(&rules::plan_result(&schema.block, &prior.value, &nothing, &planned))?;
             planned_private = answer.planned_private;
             planned_identity = answer.planned_identity;
         }
         let request = self.apply_request(&prior, nothing.clone(), nothing, planned_private);
         let request = ApplyResourceChangeRequest { planned_identity, ..request };
-        let answer = self.ask(|provider, call| provider.apply_resource_change(call, request)).await?;
-        self.settle(&answer.diagnostics)?;
+        let answer = self.call_provider(|provider, call| provider.apply_resource_change(call, request)).await?;
+        self.check_diagnostics(&answer.diagnostics)?;
         let left = self.decode(&answer.new_state, &ty)?;
-        self.require(&rules::known_after_apply(Action::Delete, &planning::unknowns_as_null(&left)))
+        self.ensure_no_violations(&rules::known_after_apply(Action::Delete, &planning::unknowns_as_null(&left)))
     }
 }

@@ -58,7 +58,7 @@ impl DetailedDiff {
     }
 
     /// The top-level properties whose change replaces the resource.
-    pub(crate) fn replaced(&self) -> Vec<String> {
+    pub(crate) fn replaced_properties(&self) -> Vec<String> {
         self.top_level(|diff| matches!(diff.kind(), Kind::AddReplace | Kind::DeleteReplace | Kind::UpdateReplace))
     }
 

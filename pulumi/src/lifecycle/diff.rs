@@ -5,9 +5,9 @@ use std::sync::Arc;
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::PropertyPath;
 
-use super::prior::Prior;
-use super::recovery::{Current, UNTAINT};
-use super::{EngineRequest, ignored, unknowns};
+use super::prior::PriorState;
+use super::recovery::{CurrentState, UNTAINT};
+use super::{EngineRequest, ignore_changes, unknowns};
 use crate::NOT_IN_SAVED_PLAN;
 use crate::deployment::objects::Stage;
 use crate::deployment::{DeleteFirst, Refresh};
@@ -30,7 +30,7 @@ pub(crate) struct Edit<'e> {
 
 impl<'e> Edit<'e> {
     /// A stored resource in a request that carries no new inputs.
-    pub(crate) fn none(outputs: &'e PropertyMap, old_inputs: &'e PropertyMap) -> Self {
+    pub(crate) fn unchanged(outputs: &'e PropertyMap, old_inputs: &'e PropertyMap) -> Self {
         Self { outputs, old_inputs, inputs: old_inputs, ignored: &[] }
     }
 }
@@ -40,8 +40,8 @@ impl EngineRequest {
         if self.is_action() {
             return self.diff_action(edit.outputs, edit.old_inputs, edit.inputs.clone(), edit.ignored).await;
         }
-        self.learn_resource(edit.outputs, edit.old_inputs);
-        self.learn(&[edit.inputs]);
+        self.register_resource_secrets(edit.outputs, edit.old_inputs);
+        self.register_secrets(&[edit.inputs]);
         if self.is_probe(edit) {
             return self.probe(edit).await;
         }
@@ -50,7 +50,10 @@ impl EngineRequest {
         match progress.refresh {
             Refresh::Read if !progress.checked => {
                 self.track(|progress| progress.refresh = Refresh::Done);
-                return Ok(self.diff_from(self.prior(edit.outputs, edit.old_inputs).await?, edit).await?.response);
+                return Ok(self
+                    .diff_from(self.prior_state(edit.outputs, edit.old_inputs).await?, edit)
+                    .await?
+                    .response);
             }
             Refresh::Skipped if !progress.checked => return Ok(no_changes()),
             _ => {}
@@ -84,16 +87,16 @@ impl EngineRequest {
             let plan = self.plan_creation(edit.inputs.clone()).await?;
             return Ok(Diff::forced_replacement(self.deletes_first(&old, &plan, edit.inputs)));
         }
-        let stored = self.prior(edit.outputs, edit.old_inputs).await?;
-        let (prior, is_verified) = match self.current(&stored, edit, false).await? {
-            Current::Stored(prior) => (prior, false),
-            Current::Verified(prior) => (prior, true),
-            Current::Refreshed(prior) => {
-                self.warn_of_outdated(&stored, &prior);
+        let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
+        let (prior, is_verified) = match self.current_state(&stored, edit, false).await? {
+            CurrentState::Stored(prior) => (prior, false),
+            CurrentState::Verified(prior) => (prior, true),
+            CurrentState::Refreshed(prior) => {
+                self.warn_outdated_state(&stored, &prior);
                 (prior, true)
             }
             // The engine would refuse the replacement and abandon the rest of the plan.
-            Current::Gone if self.deployment.command.plan_forbids_replacement(&self.subject.urn) => {
+            CurrentState::Gone if self.deployment.command.plan_forbids_replacement(&self.subject.urn) => {
                 self.mark_unverified(edit.outputs);
                 self.mark_deleted(edit.outputs);
                 self.warn_once(&format!(
@@ -102,7 +105,7 @@ impl EngineRequest {
                 ));
                 return Ok(Diff { response: no_changes(), deletes_first: None });
             }
-            Current::Gone => {
+            CurrentState::Gone => {
                 let absence = self.describe_absence(edit);
                 self.warn_once(&format!(
                     "{name:?} {absence}, so it must be created again.\n\
@@ -127,7 +130,7 @@ impl EngineRequest {
     }
 
     /// The engine displays stored values as the old ones, even where a refresh has found others.
-    fn warn_of_outdated(&self, stored: &Prior, found: &Prior) {
+    fn warn_outdated_state(&self, stored: &PriorState, found: &PriorState) {
         let names: Vec<_> = self.outdated_inputs(stored, found).map(|field| format!("`{}`", field.pulumi)).collect();
         if !names.is_empty() {
             self.warn_once(&format!(
@@ -140,19 +143,19 @@ impl EngineRequest {
         }
     }
 
-    async fn diff_from(&self, prior: Prior, edit: &Edit<'_>) -> Result<Diff, Failure> {
+    async fn diff_from(&self, prior: PriorState, edit: &Edit<'_>) -> Result<Diff, Failure> {
         let ignored = match edit.ignored {
             [] => Vec::new(),
-            paths => ignored::resolvable(paths, &outputs::root(&prior.value, self.fields())),
+            paths => ignore_changes::resolvable_paths(paths, &outputs::root(&prior.value, self.fields())),
         };
-        let config = self.config_over(edit.inputs.clone(), &prior.value, &ignored)?;
+        let config = self.config_with_prior(edit.inputs.clone(), &prior.value, &ignored)?;
         let plan = self.plan(prior, config).await?;
         let deletes_first = self.deletes_first(&plan.prior.value, &plan, edit.inputs);
         if plan.action == Action::NoOp && plan.config.is_wholly_known() {
             return Ok(Diff { response: no_changes(), deletes_first });
         }
         if plan.action != Action::Replace {
-            let blocks = unknowns::uncounted_blocks(&self.schema()?.block, &plan.config);
+            let blocks = unknowns::unknown_count_blocks(&self.schema()?.block, &plan.config);
             for field in blocks.filter_map(|nested| self.fields().by_terraform(&nested.name)) {
                 self.warn_once(&format!(
                     "`{}` is unknown, so the update of {:?} may require a replacement.\n\
@@ -169,7 +172,7 @@ impl EngineRequest {
             // Also set for an update, which `replaceOnChanges` can turn into a replacement.
             delete_before_replace: deletes_first.is_some(),
             diffs: detailed.properties(),
-            replaces: detailed.replaced(),
+            replaces: detailed.replaced_properties(),
             changes: DiffChanges::DiffSome.into(),
             detailed_diff: detailed.into_wire(),
             has_detailed_diff: true,

@@ -16,7 +16,7 @@ use serde_json::{Map, Value as Json};
 
 use super::EngineRequest;
 use crate::errors::Failure;
-use crate::state::KeptIdentity;
+use crate::state::StoredIdentity;
 use crate::translate::similar;
 
 impl EngineRequest {
@@ -25,7 +25,7 @@ impl EngineRequest {
     }
 
     /// Decodes and validates the identity in a response. Set `may_be_unknown` if the object does not exist yet.
-    pub(super) fn identity_in(
+    pub(super) fn decode_identity(
         &self,
         answer: Option<&DynamicValue>,
         may_be_unknown: bool,
@@ -43,62 +43,62 @@ impl EngineRequest {
         }
     }
 
-    /// Like [`Self::identity_in`], but fails on an invalid identity.
+    /// Like [`Self::decode_identity`], but fails on an invalid identity.
     pub(super) fn required_identity(
         &self,
         answer: Option<&DynamicValue>,
         may_be_unknown: bool,
     ) -> Result<Option<Value>, Failure> {
-        let (identity, violations) = self.identity_in(answer, may_be_unknown);
-        self.require(&violations)?;
+        let (identity, violations) = self.decode_identity(answer, may_be_unknown);
+        self.ensure_no_violations(&violations)?;
         Ok(identity)
     }
 
     /// Encodes an identity for storage.
-    pub(super) fn kept_identity(&self, identity: Option<&Value>) -> Option<KeptIdentity> {
+    pub(super) fn encode_identity(&self, identity: Option<&Value>) -> Option<StoredIdentity> {
         let (schema, identity) = (self.identity_schema()?, identity?);
         let raw = json::to_json(identity, &schema.implied_type()).ok()?;
-        Some(KeptIdentity { schema_version: schema.version, raw })
+        Some(StoredIdentity { schema_version: schema.version, raw })
     }
 
     /// Reads the stored identity and upgrades it to the current schema.
-    pub(super) async fn stored_identity(&self, kept: Option<KeptIdentity>) -> Result<Option<Value>, Failure> {
+    pub(super) async fn stored_identity(&self, kept: Option<StoredIdentity>) -> Result<Option<Value>, Failure> {
         let (Some(schema), Some(kept)) = (self.identity_schema(), kept) else { return Ok(None) };
         if kept.schema_version == schema.version {
             let identity = json::from_json(&kept.raw, &schema.implied_type());
             return identity.map(Some).map_err(|error| {
-                self.failed(&[format!(
+                self.provider_failure(&[format!(
                     "failed to decode the resource identity in the stored state: {error}\n\
                      hint: check the state for manual edits"
                 )])
             });
         }
-        self.not_newer("the identity in the stored state", kept.schema_version, schema.version)?;
+        self.ensure_version_supported("the identity in the stored state", kept.schema_version, schema.version)?;
         let request = UpgradeResourceIdentityRequest {
             type_name: Arc::clone(&self.type_name),
             version: kept.schema_version,
             raw_identity: RawState { json: kept.raw.to_string().into(), ..RawState::default() },
         };
-        let answer = self.ask(|provider, call| provider.upgrade_resource_identity(call, request)).await?;
-        self.settle(&answer.diagnostics)?;
+        let answer = self.call_provider(|provider, call| provider.upgrade_resource_identity(call, request)).await?;
+        self.check_diagnostics(&answer.diagnostics)?;
         self.required_identity(Some(&answer.upgraded_identity), false)
     }
 
     /// Parses an import ID as an identity. Returns `None` for an ordinary ID.
-    pub(super) fn identity(&self, id: &str) -> Result<Option<DynamicValue>, Failure> {
+    pub(super) fn parse_import_identity(&self, id: &str) -> Result<Option<DynamicValue>, Failure> {
         let Some(schema) = self.identity_schema() else { return Ok(None) };
-        if !self.package.served.conventions.reads_identities_in_ids() {
+        if !self.package.served.conventions.parses_identity_import_ids() {
             return Ok(None);
         }
         let Ok(Json::Object(given)) = json::parse(id.as_bytes()) else { return Ok(None) };
-        let value = identity_of(schema, given).map_err(|problem| {
-            self.failed(&[format!("failed to parse the JSON import ID as a resource identity: {problem}")])
+        let value = identity_from_json(schema, given).map_err(|problem| {
+            self.provider_failure(&[format!("failed to parse the JSON import ID as a resource identity: {problem}")])
         })?;
         Ok(Some(value.into()))
     }
 }
 
-fn identity_of(schema: &IdentitySchema, mut given: Map<String, Json>) -> Result<Value, String> {
+fn identity_from_json(schema: &IdentitySchema, mut given: Map<String, Json>) -> Result<Value, String> {
     let mut attributes = Vec::new();
     for attribute in &schema.attributes {
         let camel = camel_case(&attribute.name);

@@ -14,7 +14,7 @@ use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::EngineRequest;
 use super::changes::{is_zero, object_names};
-use super::prior::Prior;
+use super::prior::PriorState;
 use crate::errors::Failure;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
@@ -33,13 +33,13 @@ struct Choice {
 }
 
 /// A value that the inputs omit because the provider rejects it, and the provider's reason.
-pub(super) type Rejected = (PropertyPath, String);
+pub(super) type RejectedInput = (PropertyPath, String);
 
 /// The result of a search.
 struct Outcome {
     inputs: PropertyMap,
     trial: Trial,
-    rejected: Vec<Rejected>,
+    rejected: Vec<RejectedInput>,
 }
 
 /// The result of validating and planning a candidate.
@@ -56,7 +56,7 @@ impl Trial {
     }
 
     /// The top-level properties that have an error or a change.
-    fn blamed(&self) -> HashSet<&str> {
+    fn failing_properties(&self) -> HashSet<&str> {
         let names = self.errors.iter().map(|error| &error.property).chain(self.changes.iter().flatten());
         names.map(String::as_str).collect()
     }
@@ -64,9 +64,9 @@ impl Trial {
 
 impl EngineRequest {
     /// Reduces `all` configurable values of an object to inputs that are valid and plan no change.
-    pub(super) async fn minimal_inputs(&self, found: &Prior, all: &PropertyMap) -> Result<PropertyMap, Failure> {
+    pub(super) async fn minimal_inputs(&self, found: &PriorState, all: &PropertyMap) -> Result<PropertyMap, Failure> {
         let outcome = self.search(Some(found), all, self.initial_choices(all)?).await?;
-        self.warn_of_unreadable(&outcome);
+        self.warn_unreadable_inputs(&outcome);
         Ok(outcome.inputs)
     }
 
@@ -76,7 +76,7 @@ impl EngineRequest {
         &self,
         all: &PropertyMap,
         configured: bool,
-    ) -> Result<(PropertyMap, Vec<Rejected>), Failure> {
+    ) -> Result<(PropertyMap, Vec<RejectedInput>), Failure> {
         let mut choices = self.initial_choices(all)?;
         if configured {
             // Zero values often stand for an expression that returned null, so they are removed first.
@@ -89,20 +89,20 @@ impl EngineRequest {
 
     async fn search(
         &self,
-        found: Option<&Prior>,
+        found: Option<&PriorState>,
         all: &PropertyMap,
         mut choices: Vec<Choice>,
     ) -> Result<Outcome, Failure> {
-        let mut best = self.try_inputs(found, self.chosen(all, &choices), usize::MAX).await?;
+        let mut best = self.try_inputs(found, self.apply_choices(all, &choices), usize::MAX).await?;
         let (mut trials, mut rejected) = (0..MAX_TRIALS, Vec::new());
         let toggle =
             |choices: &mut [Choice], group: &[usize]| group.iter().for_each(|at| choices[*at].included ^= true);
         while best.cost() != (0, 0) {
             let ((errors, changes), before) = (best.cost(), best.errors.clone());
             let mut improvement = None;
-            for (group, _) in moves(&choices, &best).into_iter().zip(&mut trials) {
+            for (group, _) in candidate_moves(&choices, &best).into_iter().zip(&mut trials) {
                 toggle(&mut choices, &group);
-                let trial = self.try_inputs(found, self.chosen(all, &choices), errors).await?;
+                let trial = self.try_inputs(found, self.apply_choices(all, &choices), errors).await?;
                 toggle(&mut choices, &group);
                 // An empty string can satisfy "exactly one of" and hide that the real input cannot be read.
                 let first = &choices[group[0]];
@@ -124,7 +124,7 @@ impl EngineRequest {
             }
             toggle(&mut choices, &group);
         }
-        Ok(Outcome { inputs: self.chosen(all, &choices), trial: best, rejected })
+        Ok(Outcome { inputs: self.apply_choices(all, &choices), trial: best, rejected })
     }
 
     fn initial_choices(&self, all: &PropertyMap) -> Result<Vec<Choice>, Failure> {
@@ -156,7 +156,7 @@ impl EngineRequest {
         Ok(choices)
     }
 
-    fn chosen(&self, all: &PropertyMap, choices: &[Choice]) -> PropertyMap {
+    fn apply_choices(&self, all: &PropertyMap, choices: &[Choice]) -> PropertyMap {
         let omitted: HashSet<_> = choices.iter().filter(|choice| !choice.included).map(|choice| &choice.path).collect();
         filter_fields(all, self.fields(), &mut PropertyPath::root(), &mut |path, _, _| !omitted.contains(path))
     }
@@ -164,13 +164,13 @@ impl EngineRequest {
     /// Validates a candidate, and plans it against `found` unless it has more than `max_errors` errors.
     async fn try_inputs(
         &self,
-        found: Option<&Prior>,
+        found: Option<&PriorState>,
         mut inputs: PropertyMap,
         max_errors: usize,
     ) -> Result<Trial, Failure> {
         // Placeholders let the provider assess the rest. They are not part of the result.
         inputs.extend(self.missing_inputs(&inputs).into_iter().map(|name| (name, PropertyValue::Unknown)));
-        let errors = match self.speculative().checked(&inputs).await {
+        let errors = match self.speculative().check_inputs(&inputs).await {
             Ok(checked) => checked.err().unwrap_or_default(),
             // The object has been read, so a provider that cannot validate does not fail the import.
             Err(Failure::Provider(_)) => Vec::new(),
@@ -199,7 +199,7 @@ impl EngineRequest {
         required.filter(|name| !inputs.contains_key(name)).collect()
     }
 
-    fn warn_of_unreadable(&self, Outcome { inputs, trial, rejected }: &Outcome) {
+    fn warn_unreadable_inputs(&self, Outcome { inputs, trial, rejected }: &Outcome) {
         let mut names: BTreeSet<_> = self.missing_inputs(inputs).into_iter().collect();
         names.extend(rejected.iter().map(|(path, _)| path.to_string()));
         names.extend(trial.errors.iter().map(|error| error.property.clone()).filter(|name| !name.is_empty()));
@@ -221,8 +221,8 @@ impl EngineRequest {
 }
 
 /// The groups of choices to try changing, in order. Zero values go before any value that has information.
-fn moves(choices: &[Choice], best: &Trial) -> Vec<Vec<usize>> {
-    let names = best.blamed();
+fn candidate_moves(choices: &[Choice], best: &Trial) -> Vec<Vec<usize>> {
+    let names = best.failing_properties();
     let (blamed, others): (Vec<_>, Vec<_>) =
         (0..choices.len()).partition(|at| choices[*at].path.first_property().is_some_and(|name| names.contains(name)));
     // An error need not name the attribute that causes it.
@@ -282,14 +282,14 @@ fn distance(before: Option<&PropertyValue>, after: Option<&PropertyValue>, shape
     balance.values().map(|count| count.unsigned_abs()).sum::<usize>().max(usize::from(loses_empty))
 }
 
-type Keep<'k> = dyn FnMut(&PropertyPath, &Field, &PropertyValue) -> bool + 'k;
+type FieldFilter<'k> = dyn FnMut(&PropertyPath, &Field, &PropertyValue) -> bool + 'k;
 
 /// Copies an object with only the attributes, at any depth, for which `keep` returns true.
 fn filter_fields(
     object: &PropertyMap,
     names: &ObjectNames,
     path: &mut PropertyPath,
-    keep: &mut Keep<'_>,
+    keep: &mut FieldFilter<'_>,
 ) -> PropertyMap {
     let kept = object.iter().filter_map(|(name, value)| {
         let field = names.by_pulumi(name)?;
@@ -301,7 +301,12 @@ fn filter_fields(
     kept.collect()
 }
 
-fn filter_value(value: &PropertyValue, shape: &Shape, path: &mut PropertyPath, keep: &mut Keep<'_>) -> PropertyValue {
+fn filter_value(
+    value: &PropertyValue,
+    shape: &Shape,
+    path: &mut PropertyPath,
+    keep: &mut FieldFilter<'_>,
+) -> PropertyValue {
     let mut element = |step: PropertyStep, index: usize, value: &PropertyValue| {
         path.push(step);
         let kept = filter_value(value, element_shape(shape, index), path, keep);

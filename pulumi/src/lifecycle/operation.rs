@@ -16,11 +16,11 @@ use tokio_util::sync::CancellationToken;
 use crate::conventions::Conventions;
 use crate::deployment::{Deployment, Progress};
 use crate::engine::EngineLog;
-use crate::errors::{Failure, diagnostic_text, error_texts, joined, violation_text};
+use crate::errors::{Failure, format_diagnostic, format_errors, format_violation, join_messages};
+use crate::message_names::NameTranslator;
 use crate::package::LoadedPackage;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::LogSeverity;
-use crate::wording::Wording;
 
 /// The resource that a request targets.
 #[derive(Clone, Debug, Default)]
@@ -61,7 +61,7 @@ impl Subject {
 
 /// The timeouts of an operation.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Limits {
+pub(crate) struct Timeouts {
     /// The `customTimeouts` value, or `None` for no timeout.
     pub(crate) timeout: Option<Duration>,
     /// The grace period after cancellation.
@@ -70,14 +70,14 @@ pub(crate) struct Limits {
 
 /// The timeouts, cancellation tokens and log of an operation.
 #[derive(Clone)]
-pub(crate) struct Surroundings {
+pub(crate) struct OperationContext {
     pub(crate) engine: EngineLog,
     pub(crate) deployment: Arc<Deployment>,
     /// Cancelled by Ctrl-C, and when the engine abandons this request.
     pub(crate) cancellation: CancellationToken,
     /// Cancelled by Ctrl-C only.
     pub(crate) interrupt: CancellationToken,
-    pub(crate) limits: Limits,
+    pub(crate) limits: Timeouts,
 }
 
 /// One engine request for a resource, a function or the provider itself.
@@ -94,13 +94,13 @@ pub(crate) struct EngineRequest {
     verb: &'static str,
     engine: EngineLog,
     pub(super) call: Call,
-    pub(super) limits: Limits,
+    pub(super) limits: Timeouts,
     pub(super) cancellation: CancellationToken,
     pub(super) deadline: Option<Instant>,
 }
 
 /// The method's name in messages.
-fn verb_of(method: PulumiMethod) -> &'static str {
+fn method_verb(method: PulumiMethod) -> &'static str {
     match method {
         PulumiMethod::CheckConfig => "configuration check",
         PulumiMethod::Configure => "configure",
@@ -116,11 +116,11 @@ fn verb_of(method: PulumiMethod) -> &'static str {
 
 impl EngineRequest {
     /// An operation on a resource, which may be an action.
-    pub(crate) fn on_resource(
+    pub(crate) fn for_resource(
         method: PulumiMethod,
         package: Arc<LoadedPackage>,
         subject: Subject,
-        surroundings: Surroundings,
+        surroundings: OperationContext,
     ) -> Result<Self, Failure> {
         match package.component(&subject.token)?.filter(|component| component.kind.is_resource()) {
             Some(component) => Ok(Self::new(method, package, subject, Some(component), surroundings)),
@@ -129,26 +129,26 @@ impl EngineRequest {
     }
 
     /// A function call.
-    pub(crate) fn on_function(
+    pub(crate) fn for_function(
         package: Arc<LoadedPackage>,
         token: String,
-        surroundings: Surroundings,
+        surroundings: OperationContext,
     ) -> Result<Self, Failure> {
         match package.component(&token)?.filter(|component| !component.kind.is_resource()) {
             Some(component) => {
                 let subject = Subject { token, ..Subject::default() };
                 Ok(Self::new(PulumiMethod::Invoke, package, subject, Some(component), surroundings))
             }
-            None => Err(Failure::InvalidRequest(unknown(&package, "function", &token))),
+            None => Err(Failure::InvalidRequest(unknown_token_message(&package, "function", &token))),
         }
     }
 
     /// An operation on the provider itself.
-    pub(crate) fn on_provider(
+    pub(crate) fn for_provider(
         method: PulumiMethod,
         package: Arc<LoadedPackage>,
         subject: Subject,
-        surroundings: Surroundings,
+        surroundings: OperationContext,
     ) -> Self {
         Self::new(method, package, subject, None, surroundings)
     }
@@ -158,11 +158,11 @@ impl EngineRequest {
         package: Arc<LoadedPackage>,
         subject: Subject,
         component: Option<Arc<ComponentNames>>,
-        surroundings: Surroundings,
+        surroundings: OperationContext,
     ) -> Self {
-        let verb = verb_of(method);
+        let verb = method_verb(method);
         let type_name = component.as_ref().map(|names| Arc::clone(&names.type_name)).unwrap_or_default();
-        let Surroundings { engine, deployment, cancellation, interrupt, limits } = surroundings;
+        let OperationContext { engine, deployment, cancellation, interrupt, limits } = surroundings;
         let engine = engine.for_operation();
         let log = engine.about(&subject.urn);
         let deadline = limits.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
@@ -182,12 +182,12 @@ impl EngineRequest {
 
     /// A later operation on the same resource, which outlives this request and has no timeout.
     pub(super) fn follow_up(&self, method: PulumiMethod) -> Self {
-        let surroundings = Surroundings {
+        let surroundings = OperationContext {
             engine: self.engine.clone(),
             deployment: Arc::clone(&self.deployment),
             cancellation: self.cancellation.clone(),
             interrupt: self.call.cancellation().clone(),
-            limits: Limits { timeout: None, ..self.limits },
+            limits: Timeouts { timeout: None, ..self.limits },
         };
         Self::new(method, Arc::clone(&self.package), self.subject.clone(), self.component.clone(), surroundings)
     }
@@ -253,7 +253,7 @@ impl EngineRequest {
     }
 
     /// The Pulumi-only inputs, which are not sent to the provider.
-    pub(crate) fn own_names(&self) -> Arc<ObjectNames> {
+    pub(crate) fn pulumi_only_names(&self) -> Arc<ObjectNames> {
         self.component.as_ref().map(|component| Arc::clone(&component.own)).unwrap_or_default()
     }
 
@@ -274,7 +274,7 @@ impl EngineRequest {
         }
     }
 
-    pub(super) fn message(&self, what: &str) -> String {
+    pub(super) fn format_message(&self, what: &str) -> String {
         // Diff and Check never apply changes, so their messages do not mention the preview.
         let looks_ahead = self.is_preview() && !matches!(self.verb, "diff" | "check");
         let when = if looks_ahead { " during preview" } else { "" };
@@ -283,7 +283,7 @@ impl EngineRequest {
             Some(kind) if kind.is_resource() => format!("{} of {:?}", self.verb, self.subject.name),
             Some(_) => self.function_name().to_owned(),
         };
-        format!("provider {}: {did} failed{when}: {}", self.package.served.name, self.worded(what))
+        format!("provider {}: {did} failed{when}: {}", self.package.served.name, self.translate_message(what))
     }
 
     pub(crate) fn engine_log(&self) -> EngineLog {
@@ -296,37 +296,40 @@ impl EngineRequest {
     }
 
     /// Redacts a provider message and translates its attribute names to Pulumi names.
-    pub(crate) fn worded(&self, text: &str) -> String {
+    pub(crate) fn translate_message(&self, text: &str) -> String {
         let provider = &self.package.served.package.names.provider;
-        let wording = Wording::of(&[self.fields(), provider], self.conventions().quotes_names_as_go_does());
+        let wording = NameTranslator::from_tables(
+            &[self.fields(), provider],
+            self.conventions().translates_double_quoted_names(),
+        );
         wording.apply(&self.engine.masked(text)).into_owned()
     }
 
     /// Registers the secrets in these properties for redaction.
-    pub(crate) fn learn(&self, properties: &[&PropertyMap]) {
+    pub(crate) fn register_secrets(&self, properties: &[&PropertyMap]) {
         properties.iter().for_each(|properties| self.engine.learn(properties));
     }
 
     /// Stores the sensitive attributes of a value for redaction.
-    pub(crate) fn learn_from(&self, value: &Value) {
+    pub(crate) fn register_value_secrets(&self, value: &Value) {
         if let Ok(schema) = self.schema() {
             self.engine.learn_value(&schema.block, value);
         }
     }
 
     /// Logs warnings, and fails if there are errors.
-    pub(crate) fn settle(&self, diagnostics: &Diagnostics) -> Result<(), Failure> {
+    pub(crate) fn check_diagnostics(&self, diagnostics: &Diagnostics) -> Result<(), Failure> {
         self.warn(diagnostics);
-        match self.reasons(diagnostics) {
+        match self.format_errors(diagnostics) {
             reasons if reasons.is_empty() => Ok(()),
-            reasons => Err(self.failed(&reasons)),
+            reasons => Err(self.provider_failure(&reasons)),
         }
     }
 
     /// Logs warnings.
     pub(crate) fn warn(&self, diagnostics: &Diagnostics) {
         for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
-            self.warn_once(&self.worded(&diagnostic_text(warning, self.fields())));
+            self.warn_once(&self.translate_message(&format_diagnostic(warning, self.fields())));
         }
     }
 
@@ -336,7 +339,7 @@ impl EngineRequest {
     }
 
     /// Logs an informational message once for the target.
-    pub(super) fn inform(&self, text: &str) {
+    pub(super) fn info_once(&self, text: &str) {
         self.log_once(LogSeverity::Info, text);
     }
 
@@ -352,10 +355,10 @@ impl EngineRequest {
     }
 
     /// Formats the errors. An expired timeout comes first, because the provider only sees a cancellation.
-    pub(crate) fn reasons(&self, diagnostics: &Diagnostics) -> Vec<String> {
-        let mut reasons = distinct(error_texts(diagnostics, self.fields()));
+    pub(crate) fn format_errors(&self, diagnostics: &Diagnostics) -> Vec<String> {
+        let mut reasons = dedup_messages(format_errors(diagnostics, self.fields()));
         if !reasons.is_empty()
-            && let Some(limit) = self.limit_reached()
+            && let Some(limit) = self.timeout_message()
         {
             reasons.insert(0, limit);
         }
@@ -363,33 +366,35 @@ impl EngineRequest {
     }
 
     /// Formats a reason that the engine displays on its own.
-    pub(crate) fn reason(&self, reason: &str) -> String {
-        format!("provider {}: {}", self.package.served.name, self.worded(reason))
+    pub(crate) fn format_reason(&self, reason: &str) -> String {
+        format!("provider {}: {}", self.package.served.name, self.translate_message(reason))
     }
 
     /// A failure for these reasons.
-    pub(crate) fn failed(&self, reasons: &[String]) -> Failure {
-        Failure::Provider(self.message(&joined(reasons)))
+    pub(crate) fn provider_failure(&self, reasons: &[String]) -> Failure {
+        Failure::Provider(self.format_message(&join_messages(reasons)))
     }
 
     /// Formats protocol violations.
-    pub(crate) fn broken(&self, violations: &[Violation]) -> Vec<String> {
-        distinct(violations.iter().map(|violation| violation_text(violation, self.fields())))
+    pub(crate) fn format_violations(&self, violations: &[Violation]) -> Vec<String> {
+        dedup_messages(violations.iter().map(|violation| format_violation(violation, self.fields())))
     }
 
     /// Fails if there are protocol violations.
-    pub(crate) fn require(&self, violations: &[Violation]) -> Result<(), Failure> {
-        if violations.is_empty() { Ok(()) } else { Err(self.failed(&self.broken(violations))) }
+    pub(crate) fn ensure_no_violations(&self, violations: &[Violation]) -> Result<(), Failure> {
+        if violations.is_empty() { Ok(()) } else { Err(self.provider_failure(&self.format_violations(violations))) }
     }
 
     /// Decodes an object that the provider returned.
     pub(crate) fn decode(&self, value: &DynamicValue, ty: &Type) -> Result<Value, Failure> {
-        value.decode(ty).map_err(|error| self.failed(&[format!("the provider returned an invalid object: {error}")]))
+        value
+            .decode(ty)
+            .map_err(|error| self.provider_failure(&[format!("the provider returned an invalid object: {error}")]))
     }
 }
 
 /// Removes duplicate messages. Some providers repeat an error for each set element.
-fn distinct(texts: impl IntoIterator<Item = String>) -> Vec<String> {
+fn dedup_messages(texts: impl IntoIterator<Item = String>) -> Vec<String> {
     let mut seen = HashSet::new();
     texts.into_iter().filter(|text| seen.insert(text.clone())).collect()
 }
@@ -399,11 +404,11 @@ fn unknown_resource(package: &LoadedPackage, token: &str) -> Failure {
         "{}\nhint: check the type's spelling and the package's options. If the stack has resources of this type, \
          restore the script or provider version that defined the type, and destroy those resources first. To remove a \
          resource from the state without deleting it, run `pulumi state delete URN`.",
-        unknown(package, "resource type", token)
+        unknown_token_message(package, "resource type", token)
     ))
 }
 
-fn unknown(package: &LoadedPackage, what: &str, token: &str) -> String {
+fn unknown_token_message(package: &LoadedPackage, what: &str, token: &str) -> String {
     let served = &package.served;
     format!("{what} `{token}` not found in package {} (version {})", served.name, served.version)
 }

@@ -8,17 +8,17 @@ use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRequest};
 use denobridge_sdk_gen::{PropertyPath, ResourceId};
 
-use super::prior::Prior;
+use super::prior::PriorState;
 use super::{CAPABILITIES, EngineRequest, timeouts, unknowns};
 use crate::errors::Failure;
 use crate::property_value::{PropertyMap, wire};
-use crate::state::{self, Kept};
+use crate::state::{self, StateMetadata};
 use crate::translate::{align, outputs};
 
 /// A plan that passed the checks.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
-    pub(crate) prior: Prior,
+    pub(crate) prior: PriorState,
     pub(crate) config: Value,
     pub(crate) planned: Value,
     pub(crate) action: Action,
@@ -34,10 +34,10 @@ pub(crate) struct Plan {
 
 impl EngineRequest {
     /// Plans the change from `prior` to `config`.
-    pub(crate) async fn plan(&self, prior: Prior, config: Value) -> Result<Plan, Failure> {
+    pub(crate) async fn plan(&self, prior: PriorState, config: Value) -> Result<Plan, Failure> {
         let result = self.plan_once(prior.clone(), config.clone()).await;
         if matches!(result, Err(Failure::Provider(_))) && self.is_bridged() {
-            for alternative in unknowns::alternatives(&self.schema()?.block, &config) {
+            for alternative in unknowns::fallback_configs(&self.schema()?.block, &config) {
                 if let Ok(plan) = self.plan_once(prior.clone(), alternative).await {
                     return Ok(plan);
                 }
@@ -46,33 +46,33 @@ impl EngineRequest {
         result
     }
 
-    async fn plan_once(&self, prior: Prior, config: Value) -> Result<Plan, Failure> {
+    async fn plan_once(&self, prior: PriorState, config: Value) -> Result<Plan, Failure> {
         let schema = self.schema()?;
         let block = &schema.block;
         let config = planning::unset_computed_blocks(block, &config);
         if self.is_unconfigured() {
-            return self.plan_unasked(prior, config);
+            return self.plan_unconfigured(prior, config);
         }
         // A plan for a read only asks whether anything would change.
-        let limited = self.with_limit(block, &config).filter(|_| self.verb() != "read");
-        let timeouts = timeouts::said(limited.is_some(), &config);
+        let limited = self.with_timeout(block, &config).filter(|_| self.verb() != "read");
+        let timeouts = timeouts::original_timeouts(limited.is_some(), &config);
         let config = limited.unwrap_or(config);
         let proposed = planning::proposed_new_state(block, &prior.value, &config);
         let request = self.plan_request(&prior, proposed, config.clone());
-        let answer = self.ask(|provider, call| provider.plan_resource_change(call, request)).await?;
-        self.learn_from(&config);
-        let is_premature = |error| unknowns::blames_unknown_blocks(block, &config, error);
+        let answer = self.call_provider(|provider, call| provider.plan_resource_change(call, request)).await?;
+        self.register_value_secrets(&config);
+        let is_premature = |error| unknowns::refers_to_unknown_blocks(block, &config, error);
         if self.is_preview() && answer.diagnostics.has_errors() && answer.diagnostics.errors().all(is_premature) {
             self.warn_once(
                 "the provider cannot plan this resource while a nested block is unknown, so the preview may not \
                  show that the resource will be replaced",
             );
-            return self.plan_unasked(prior, config);
+            return self.plan_unconfigured(prior, config);
         }
-        self.settle(&answer.diagnostics)?;
-        self.require(&rules::deferral(false, answer.deferred))?;
+        self.check_diagnostics(&answer.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
         let planned = self.decode(&answer.planned_state, &self.state_type(schema))?;
-        self.require(&rules::object_conforms(block, &planned))?;
+        self.ensure_no_violations(&rules::object_conforms(block, &planned))?;
         let mut violations = rules::write_only_null(block, &planned);
         if !answer.legacy_type_system {
             violations.extend(rules::plan_result(block, &prior.value, &config, &planned));
@@ -81,10 +81,10 @@ impl EngineRequest {
         violations.extend(decision.violations);
         // State from the Go bridge, or from before the resource had an identity schema, has no identity.
         let is_unknown = matches!(decision.action, Action::Create | Action::Replace) || prior.identity.is_none();
-        let (identity, wrong) = self.identity_in(answer.planned_identity.as_ref(), is_unknown);
+        let (identity, wrong) = self.decode_identity(answer.planned_identity.as_ref(), is_unknown);
         violations.extend(wrong);
-        self.require(&violations)?;
-        let planned = self.marked(&planned, &config, &prior.value);
+        self.ensure_no_violations(&violations)?;
+        let planned = self.copy_secret_marks(&planned, &config, &prior.value);
         Ok(Plan {
             prior,
             config,
@@ -101,15 +101,15 @@ impl EngineRequest {
     /// Plans inputs only to learn the provider's opinion. The plan is never applied or displayed.
     pub(super) async fn trial_plan(
         &self,
-        prior: &Prior,
+        prior: &PriorState,
         inputs: PropertyMap,
         ignored: &[PropertyPath],
     ) -> Result<Plan, Failure> {
-        let config = self.config_over(inputs, &prior.value, ignored)?;
+        let config = self.config_with_prior(inputs, &prior.value, ignored)?;
         self.speculative().plan(prior.clone(), config).await
     }
 
-    pub(crate) fn plan_request(&self, prior: &Prior, proposed: Value, config: Value) -> PlanResourceChangeRequest {
+    pub(crate) fn plan_request(&self, prior: &PriorState, proposed: Value, config: Value) -> PlanResourceChangeRequest {
         PlanResourceChangeRequest {
             type_name: Arc::clone(&self.type_name),
             prior_state: prior.value.clone().into(),
@@ -124,7 +124,7 @@ impl EngineRequest {
 
     pub(crate) fn apply_request(
         &self,
-        prior: &Prior,
+        prior: &PriorState,
         planned: Value,
         config: Value,
         planned_private: Bytes,
@@ -140,12 +140,12 @@ impl EngineRequest {
     }
 
     /// Encodes a state for storage.
-    pub(crate) fn kept(&self, state: &Prior) -> Result<Applied, Failure> {
-        let kept = Kept {
+    pub(crate) fn encode_state(&self, state: &PriorState) -> Result<AppliedResource, Failure> {
+        let kept = StateMetadata {
             schema_version: self.schema()?.version,
             private: state.private.clone(),
             private_is_secret: state.private_is_secret,
-            identity: self.kept_identity(state.identity.as_ref()),
+            identity: self.encode_identity(state.identity.as_ref()),
         };
         let written = state::write(self.conventions(), &state.value, self.fields(), &kept);
         let left_out = written.left_out.iter().map(|name| {
@@ -154,18 +154,22 @@ impl EngineRequest {
                 wire::MAX_NESTING
             )
         });
-        Ok(Applied { id: self.id_of(&state.value), left_out: left_out.collect(), outputs: written.outputs })
+        Ok(AppliedResource {
+            id: self.resource_id(&state.value),
+            left_out: left_out.collect(),
+            outputs: written.outputs,
+        })
     }
 
     /// The planned outputs, including unknown values.
-    pub(crate) fn previewed(&self, plan: &Plan) -> PropertyMap {
-        let planned = timeouts::restored(plan.planned.clone(), plan.timeouts.as_ref());
+    pub(crate) fn preview_outputs(&self, plan: &Plan) -> PropertyMap {
+        let planned = timeouts::restore_timeouts(plan.planned.clone(), plan.timeouts.as_ref());
         outputs::for_programs(outputs::root(&planned, self.fields()))
     }
 
     /// Copies secret marks to `value` from the configuration or, for unset attributes, from the state. Copies of secret
     /// inputs are marked too.
-    pub(crate) fn marked(&self, value: &Value, config: &Value, prior: &Value) -> Value {
+    pub(crate) fn copy_secret_marks(&self, value: &Value, config: &Value, prior: &Value) -> Value {
         let marked = self.fields().fields().fold(value.clone(), |value, field| {
             let name = &field.terraform;
             let configured = config.attribute(name).filter(|configured| !configured.is_null());
@@ -186,12 +190,12 @@ impl EngineRequest {
     }
 
     /// Returns the resource's ID, falling back to its logical name, which is unique within its type.
-    pub(crate) fn id_of(&self, value: &Value) -> String {
-        self.own_id(value).unwrap_or_else(|| self.subject.name.clone())
+    pub(crate) fn resource_id(&self, value: &Value) -> String {
+        self.id_attribute(value).unwrap_or_else(|| self.subject.name.clone())
     }
 
     /// Returns the `id` attribute as a string, if it is safe to display.
-    pub(crate) fn own_id(&self, value: &Value) -> Option<String> {
+    pub(crate) fn id_attribute(&self, value: &Value) -> Option<String> {
         let named = self.component().is_some_and(|component| component.id != ResourceId::Absent);
         let id = value.attribute("id").filter(|_| named)?;
         let text = match id.kind() {
@@ -206,7 +210,7 @@ impl EngineRequest {
 
 /// A resource that exists.
 #[derive(Clone, Debug)]
-pub(crate) struct Applied {
+pub(crate) struct AppliedResource {
     pub(crate) id: String,
     pub(crate) outputs: PropertyMap,
     /// An error message for each output that had to be omitted.

@@ -10,7 +10,7 @@ use denobridge_core::provider::{NO_UPDATE_KEY, RawState, UpgradeResourceStateReq
 use denobridge_core::recording::MarkedState;
 use denobridge_sdk_gen::PropertyPath;
 
-use super::{EngineRequest, ignored, stored_assets, unknowns};
+use super::{EngineRequest, ignore_changes, stored_assets, unknowns};
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::{self, StateError};
@@ -18,16 +18,16 @@ use crate::translate::{TranslateError, align, inputs, outputs};
 
 /// A resource state with its private data and identity.
 #[derive(Clone, Debug)]
-pub(crate) struct Prior {
+pub(crate) struct PriorState {
     pub(crate) value: Value,
     pub(crate) private: Bytes,
-    /// See [`state::Kept::private_is_secret`].
+    /// See [`state::StateMetadata::private_is_secret`].
     pub(crate) private_is_secret: bool,
     /// The resource identity, if available.
     pub(crate) identity: Option<Value>,
 }
 
-impl Prior {
+impl PriorState {
     pub(crate) fn new(value: Value, private: Bytes) -> Self {
         Self { value, private, private_is_secret: false, identity: None }
     }
@@ -46,16 +46,16 @@ impl Prior {
 
 impl EngineRequest {
     /// No state: the resource does not exist.
-    pub(crate) fn nothing(&self) -> Result<Prior, Failure> {
-        Ok(Prior::new(Value::null(self.state_type(self.schema()?)), Bytes::new()))
+    pub(crate) fn null_state(&self) -> Result<PriorState, Failure> {
+        Ok(PriorState::new(Value::null(self.state_type(self.schema()?)), Bytes::new()))
     }
 
     /// Rejects state written by a newer provider version, which this version cannot interpret.
-    pub(super) fn not_newer(&self, what: &str, stored: i64, ours: i64) -> Result<(), Failure> {
+    pub(super) fn ensure_version_supported(&self, what: &str, stored: i64, ours: i64) -> Result<(), Failure> {
         if stored <= ours {
             return Ok(());
         }
-        Err(self.failed(&[format!(
+        Err(self.provider_failure(&[format!(
             "{what} was created by a newer provider version (schema version {stored}; this provider supports up to \
              {ours})\n\
              hint: upgrade the provider to the version that wrote the state, or later"
@@ -63,13 +63,17 @@ impl EngineRequest {
     }
 
     /// Reads the state from `outputs` and upgrades it to the current schema. `old_inputs` show which parts are secret.
-    pub(crate) async fn prior(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) -> Result<Prior, Failure> {
+    pub(crate) async fn prior_state(
+        &self,
+        outputs: &PropertyMap,
+        old_inputs: &PropertyMap,
+    ) -> Result<PriorState, Failure> {
         if let Some(former) = self.former_type(outputs) {
-            return self.take_over(former, outputs).await;
+            return self.migrate_state(former, outputs).await;
         }
         let stored = state::read(self.conventions(), outputs, self.fields())?;
         let schema = self.schema()?;
-        self.not_newer("the stored state", stored.kept.schema_version, schema.version)?;
+        self.ensure_version_supported("the stored state", stored.kept.schema_version, schema.version)?;
         let current = stored.kept.schema_version == schema.version;
         // Native providers decide for themselves: scripts tolerate a type that changed without a new version.
         if current
@@ -84,7 +88,7 @@ impl EngineRequest {
             raw_state: RawState { json: stored.raw.clone(), ..RawState::default() },
         };
         let call = self.call.clone().with_extension(Arc::new(MarkedState(stored.value.clone())));
-        let answer = self.ask(|provider, _| {
+        let answer = self.call_provider(|provider, _| {
             let answer = provider.upgrade_resource_state(&call, request);
             async move {
                 match answer.await {
@@ -97,16 +101,16 @@ impl EngineRequest {
         let value = match answer.await? {
             None => json::decode(&stored.raw, &self.state_type(schema)).map_err(StateError::Raw)?,
             Some(answer) => {
-                self.settle(&answer.diagnostics)?;
+                self.check_diagnostics(&answer.diagnostics)?;
                 let value = self.decode(&answer.upgraded_state, &self.state_type(schema))?;
-                self.require(&rules::upgraded_state(&schema.block, &value))?;
+                self.ensure_no_violations(&rules::upgraded_state(&schema.block, &value))?;
                 value
             }
         };
-        let value = self.with_marks_narrowed(align::with_marks_of(&value, &stored.value), old_inputs);
-        let state::Kept { private, private_is_secret, identity, .. } = stored.kept;
+        let value = self.narrow_secret_marks(align::with_marks_of(&value, &stored.value), old_inputs);
+        let state::StateMetadata { private, private_is_secret, identity, .. } = stored.kept;
         let identity = self.stored_identity(identity).await?;
-        Ok(Prior { value, private, private_is_secret, identity })
+        Ok(PriorState { value, private, private_is_secret, identity })
     }
 
     /// Converts inputs to a configuration, with an error for each invalid property.
@@ -120,7 +124,7 @@ impl EngineRequest {
 
     /// Converts checked inputs to a configuration. The prior state supplies ignored properties and the details that
     /// Pulumi values cannot represent.
-    pub(crate) fn config_over(
+    pub(crate) fn config_with_prior(
         &self,
         mut properties: PropertyMap,
         prior: &Value,
@@ -129,13 +133,13 @@ impl EngineRequest {
         self.take_unknown(&mut properties);
         if !ignored.is_empty() || properties.values().any(stored_assets::lacks_content) {
             let known = outputs::root(prior, self.fields());
-            ignored::keep_ignored(&mut properties, &known, ignored, self.fields());
+            ignore_changes::reset_ignored(&mut properties, &known, ignored, self.fields());
             stored_assets::restore(&mut properties, &known);
         }
         let (config, errors) = self.config(&properties);
         if !errors.is_empty() {
             let reasons: Vec<_> = errors.iter().map(|error| format!("property `{}`: {error}", error.path())).collect();
-            return Err(self.failed(&reasons));
+            return Err(self.provider_failure(&reasons));
         }
         Ok(self.fields().fields().fold(config, |config, field| {
             match (config.attribute(&field.terraform), prior.attribute(&field.terraform)) {

@@ -29,7 +29,7 @@ pub(super) fn translate(value: &mut PropertyValue, shape: &Shape) {
 
 fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
     for key in entries.keys().cloned().collect::<Vec<_>>() {
-        let Some(field) = names.by_pulumi(&key).or_else(|| by_python(names, &key)) else { continue };
+        let Some(field) = names.by_pulumi(&key).or_else(|| find_by_python_name(names, &key)) else { continue };
         let Some(mut value) = entries.remove(&key) else { continue };
         translate(&mut value, &field.shape);
         // If both spellings are set, both stay, and validation rejects the Python one.
@@ -39,7 +39,7 @@ fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
 }
 
 /// Ignores separators, because Python has its own rules for acronyms, digits and keywords (`from_`).
-fn by_python<'n>(names: &'n ObjectNames, key: &str) -> Option<&'n Field> {
+fn find_by_python_name<'n>(names: &'n ObjectNames, key: &str) -> Option<&'n Field> {
     let letters = |name: &str| name.replace(|character: char| !character.is_alphanumeric(), "");
     let matches: Vec<_> =
         names.fields().filter(|field| letters(&field.pulumi).to_lowercase() == letters(key)).collect();

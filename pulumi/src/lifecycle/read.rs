@@ -7,10 +7,10 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::rules;
 use denobridge_core::provider::{ImportResourceStateRequest, ReadResourceRequest};
 
-use super::found_inputs::refreshed_inputs;
-use super::plan::Applied;
-use super::prior::Prior;
-use super::recovery::Current;
+use super::derived_inputs::refreshed_inputs;
+use super::plan::AppliedResource;
+use super::prior::PriorState;
+use super::recovery::CurrentState;
 use super::{CAPABILITIES, Edit, EngineRequest, timeouts};
 use crate::conventions::Conventions;
 use crate::deployment::Refresh;
@@ -20,11 +20,11 @@ use crate::state::{self, Status};
 use crate::translate::inputs;
 
 /// The Go bridge's placeholder when `id` is missing or is not a string.
-const GO_BRIDGE_HAS_NO_ID: &str = "missing ID";
+const GO_BRIDGE_MISSING_ID: &str = "missing ID";
 
 /// The result of a read.
-pub(crate) struct Found {
-    pub(crate) applied: Applied,
+pub(crate) struct ReadResult {
+    pub(crate) applied: AppliedResource,
     pub(crate) inputs: PropertyMap,
 }
 
@@ -38,28 +38,33 @@ impl EngineRequest {
         id: &str,
         properties: &PropertyMap,
         old_inputs: &PropertyMap,
-    ) -> Result<Option<Found>, Failure> {
+    ) -> Result<Option<ReadResult>, Failure> {
         if self.is_action() {
             return self.read_action(id, properties.clone(), old_inputs.clone()).map(Some);
         }
-        self.learn_resource(properties, old_inputs);
+        self.register_resource_secrets(properties, old_inputs);
         self.require_configured()?;
-        if self.is_stored(properties, old_inputs) {
+        if self.is_stored_state(properties, old_inputs) {
             return match self.refresh(id, properties, old_inputs).await {
                 // The stored settings may be outdated. Diff reads the object again with the program's settings.
                 Err(Failure::Provider(_)) if self.is_automatic_refresh() => {
                     self.track(|progress| progress.refresh = Refresh::Skipped);
-                    let applied = Applied { id: id.to_owned(), outputs: properties.clone(), left_out: Vec::new() };
-                    Ok(Some(Found { applied, inputs: old_inputs.clone() }))
+                    let applied =
+                        AppliedResource { id: id.to_owned(), outputs: properties.clone(), left_out: Vec::new() };
+                    Ok(Some(ReadResult { applied, inputs: old_inputs.clone() }))
                 }
                 result => result,
             };
         }
-        let prior = if properties.is_empty() { self.import(id).await? } else { Some(self.known_of(id, properties)?) };
+        let prior = if properties.is_empty() {
+            self.import(id).await?
+        } else {
+            Some(self.state_from_arguments(id, properties)?)
+        };
         let Some(prior) = prior else { return Ok(None) };
-        let Some(found) = self.look(&prior).await? else { return Ok(None) };
+        let Some(found) = self.read_state(&prior).await? else { return Ok(None) };
         let inputs = self.imported_inputs(&found).await?;
-        Ok(Some(Found { applied: self.kept_as(id, &found)?, inputs }))
+        Ok(Some(ReadResult { applied: self.encode_state_with_id(id, &found)?, inputs }))
     }
 
     /// Whether the engine refreshes only because of the `refresh_before_update` option.
@@ -70,7 +75,7 @@ impl EngineRequest {
 
     /// Distinguishes stored outputs from `get` arguments, which arrive as both properties and inputs. State from the Go
     /// bridge may have no identifying metadata.
-    fn is_stored(&self, properties: &PropertyMap, inputs: &PropertyMap) -> bool {
+    fn is_stored_state(&self, properties: &PropertyMap, inputs: &PropertyMap) -> bool {
         let foreign = self.conventions() == Conventions::GoBridge && !properties.is_empty();
         state::is_ours(properties) || (foreign && properties != inputs)
     }
@@ -80,33 +85,33 @@ impl EngineRequest {
         id: &str,
         properties: &PropertyMap,
         old_inputs: &PropertyMap,
-    ) -> Result<Option<Found>, Failure> {
-        let prior = self.prior(properties, old_inputs).await?;
-        let found = match self.current(&prior, &Edit::none(properties, old_inputs), true).await? {
-            Current::Stored(found) | Current::Refreshed(found) | Current::Verified(found) => found,
-            Current::Gone => {
-                self.mark_lost(&Edit::none(properties, old_inputs));
+    ) -> Result<Option<ReadResult>, Failure> {
+        let prior = self.prior_state(properties, old_inputs).await?;
+        let found = match self.current_state(&prior, &Edit::unchanged(properties, old_inputs), true).await? {
+            CurrentState::Stored(found) | CurrentState::Refreshed(found) | CurrentState::Verified(found) => found,
+            CurrentState::Gone => {
+                self.mark_lost(&Edit::unchanged(properties, old_inputs));
                 return Ok(None);
             }
         };
         let (configured, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
-        let found = Prior { value: self.with_copies_marked(found.value, &configured), ..found };
+        let found = PriorState { value: self.with_copies_marked(found.value, &configured), ..found };
         self.track(|progress| progress.refresh = Refresh::Read);
         let inputs = refreshed_inputs(old_inputs, &prior.value, &found.value, self.fields());
-        let mut applied = self.kept_as(id, &found)?;
+        let mut applied = self.encode_state_with_id(id, &found)?;
         state::keep_order(self.conventions(), &mut applied.outputs, properties, self.fields());
         if self.status(properties)? == Status::Tainted {
             Status::Tainted.mark(&mut applied.outputs)?;
         }
-        Ok(Some(Found { applied, inputs }))
+        Ok(Some(ReadResult { applied, inputs }))
     }
 
     /// Refreshes a state, preserving secret marks.
-    pub(super) async fn look(&self, prior: &Prior) -> Result<Option<Prior>, Failure> {
+    pub(super) async fn read_state(&self, prior: &PriorState) -> Result<Option<PriorState>, Failure> {
         let schema = self.schema()?;
         // This request has no configuration, so providers read the timeout from the state.
-        let limited = self.with_limit(&schema.block, &prior.value);
-        let said = timeouts::said(limited.is_some(), &prior.value);
+        let limited = self.with_timeout(&schema.block, &prior.value);
+        let said = timeouts::original_timeouts(limited.is_some(), &prior.value);
         let current = limited.unwrap_or_else(|| prior.value.clone());
         let request = ReadResourceRequest {
             type_name: Arc::clone(&self.type_name),
@@ -116,24 +121,24 @@ impl EngineRequest {
             client_capabilities: CAPABILITIES,
             ..ReadResourceRequest::default()
         };
-        let answer = self.ask(|provider, call| provider.read_resource(call, request)).await?;
-        self.settle(&answer.diagnostics)?;
-        self.require(&rules::deferral(false, answer.deferred))?;
+        let answer = self.call_provider(|provider, call| provider.read_resource(call, request)).await?;
+        self.check_diagnostics(&answer.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
         let value = self.decode(&answer.new_state, &self.state_type(schema))?;
         if value.is_null() {
             return Ok(None);
         }
-        self.require(&rules::read_result(&schema.block, &value))?;
+        self.ensure_no_violations(&rules::read_result(&schema.block, &value))?;
         let identity = self.required_identity(answer.new_identity.as_ref(), false)?;
-        let value = timeouts::restored(value, said.as_ref());
-        let value = self.marked(&value, &Value::null(value.ty()), &prior.value);
-        Ok(Some(Prior { value, private: answer.private, private_is_secret: prior.private_is_secret, identity }))
+        let value = timeouts::restore_timeouts(value, said.as_ref());
+        let value = self.copy_secret_marks(&value, &Value::null(value.ty()), &prior.value);
+        Ok(Some(PriorState { value, private: answer.private, private_is_secret: prior.private_is_secret, identity }))
     }
 
     /// Returns the initial state of an import, or `None` if the resource does not exist.
-    async fn import(&self, id: &str) -> Result<Option<Prior>, Failure> {
+    async fn import(&self, id: &str) -> Result<Option<PriorState>, Failure> {
         let schema = self.schema()?;
-        let identity = self.identity(id)?;
+        let identity = self.parse_import_identity(id)?;
         let by_identity = identity.is_some();
         let request = ImportResourceStateRequest {
             type_name: Arc::clone(&self.type_name),
@@ -141,9 +146,9 @@ impl EngineRequest {
             client_capabilities: CAPABILITIES,
             identity,
         };
-        let answer = self.ask(|provider, call| provider.import_resource_state(call, request)).await?;
-        self.settle(&answer.diagnostics)?;
-        self.require(&rules::deferral(false, answer.deferred))?;
+        let answer = self.call_provider(|provider, call| provider.import_resource_state(call, request)).await?;
+        self.check_diagnostics(&answer.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
         let mut found = answer.imported_resources;
         // An import can return related resources too. Select the requested one.
         if found.len() > 1 {
@@ -156,17 +161,17 @@ impl EngineRequest {
         if value.is_null() && found.len() == 1 {
             return Ok(None);
         }
-        self.require(&rules::imported(&schema.block, &found, &value, true, by_identity))?;
+        self.ensure_no_violations(&rules::imported(&schema.block, &found, &value, true, by_identity))?;
         let Some(found) = found.into_iter().next() else { return Ok(None) };
         let identity = self.required_identity(found.identity.as_ref(), false)?;
-        Ok(Some(Prior { identity, ..Prior::new(value, found.private) }))
+        Ok(Some(PriorState { identity, ..PriorState::new(value, found.private) }))
     }
 
     /// Converts `get` arguments to an initial state for the read.
-    fn known_of(&self, id: &str, properties: &PropertyMap) -> Result<Prior, Failure> {
+    fn state_from_arguments(&self, id: &str, properties: &PropertyMap) -> Result<PriorState, Failure> {
         let (value, errors) = inputs::root(properties, self.fields(), inputs::Origin::State);
         if let Some(error) = errors.first() {
-            return Err(self.failed(&[format!("property `{}`: {error}", error.path())]));
+            return Err(self.provider_failure(&[format!("property `{}`: {error}", error.path())]));
         }
         let value = match self.fields().by_terraform("id") {
             Some(field) if field.is_id => value.with_attribute("id", Value::string(id)),
@@ -176,19 +181,19 @@ impl EngineRequest {
             }
             _ => value,
         };
-        Ok(Prior::new(value, Bytes::new()))
+        Ok(PriorState::new(value, Bytes::new()))
     }
 
     /// Encodes the state for storage. The existing ID is kept if the resource has none of its own or has the Go
     /// bridge's placeholder. An ID that is itself a secret, as after some imports, is replaced by the resource name.
-    fn kept_as(&self, id: &str, found: &Prior) -> Result<Applied, Failure> {
-        let applied = self.kept(found)?;
+    fn encode_state_with_id(&self, id: &str, found: &PriorState) -> Result<AppliedResource, Failure> {
+        let applied = self.encode_state(found)?;
         if !applied.left_out.is_empty() {
-            return Err(self.failed(&applied.left_out));
+            return Err(self.provider_failure(&applied.left_out));
         }
         let changes = id.is_empty()
             || self.reveals_secret(id, &found.value)
-            || (self.own_id(&found.value).is_some() && id != GO_BRIDGE_HAS_NO_ID);
-        Ok(if changes { applied } else { Applied { id: id.to_owned(), ..applied } })
+            || (self.id_attribute(&found.value).is_some() && id != GO_BRIDGE_MISSING_ID);
+        Ok(if changes { applied } else { AppliedResource { id: id.to_owned(), ..applied } })
     }
 }

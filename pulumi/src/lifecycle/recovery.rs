@@ -17,23 +17,23 @@ use super::EngineRequest;
 use super::changes::satisfies;
 use super::diff::Edit;
 use super::plan::Plan;
-use super::prior::Prior;
+use super::prior::PriorState;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
-use crate::state::{self, Attempted, Status};
+use crate::state::{self, AttemptedChanges, Status};
 use crate::translate::outputs;
 
 /// Lists the resources whose taint is cleared, by name or URN, separated by commas.
 pub(super) const UNTAINT: &str = "DENOBRIDGE_UNTAINT";
 
 /// The state that an operation starts from.
-pub(super) enum Current {
+pub(super) enum CurrentState {
     /// The stored state, which there is no reason to doubt.
-    Stored(Prior),
+    Stored(PriorState),
     /// The result of a refresh after a failure, or of one that was requested.
-    Refreshed(Prior),
+    Refreshed(PriorState),
     /// The result of a routine check; see [`EngineRequest::verify`].
-    Verified(Prior),
+    Verified(PriorState),
     /// A refresh found that the object no longer exists.
     Gone,
 }
@@ -44,31 +44,38 @@ impl EngineRequest {
         let is_listed = |list: String| {
             list.split(',').map(str::trim).any(|entry| entry == self.subject.name || entry == self.subject.urn)
         };
-        Ok(match Status::of(outputs)? {
-            Status::Tainted if std::env::var(UNTAINT).is_ok_and(is_listed) => Status::Unconfirmed(Attempted::new()),
+        Ok(match Status::from_outputs(outputs)? {
+            Status::Tainted if std::env::var(UNTAINT).is_ok_and(is_listed) => {
+                Status::Unconfirmed(AttemptedChanges::new())
+            }
             status => status,
         })
     }
 
     /// Refreshes the `stored` state if `force` is set or the state may be wrong.
-    pub(super) async fn current(&self, stored: &Prior, edit: &Edit<'_>, force: bool) -> Result<Current, Failure> {
+    pub(super) async fn current_state(
+        &self,
+        stored: &PriorState,
+        edit: &Edit<'_>,
+        force: bool,
+    ) -> Result<CurrentState, Failure> {
         if self.is_unconfigured() {
-            return Ok(Current::Stored(stored.clone()));
+            return Ok(CurrentState::Stored(stored.clone()));
         }
         let found = match self.status(edit.outputs)? {
             Status::Unconfirmed(attempted) => self.locate(stored, &attempted).await?,
-            Status::Tainted => self.look(stored).await?,
-            Status::Ready => match self.before_unmarked_failure(stored, edit, force).await {
-                Some(before) => self.locate(&before, &self.attempted(&before.value, &stored.value)).await?,
-                None if force => self.look(stored).await?,
+            Status::Tainted => self.read_state(stored).await?,
+            Status::Ready => match self.state_before_unmarked_failure(stored, edit, force).await {
+                Some(before) => self.locate(&before, &self.attempted_changes(&before.value, &stored.value)).await?,
+                None if force => self.read_state(stored).await?,
                 None => return self.verify(stored, edit).await,
             },
         };
-        Ok(found.map_or(Current::Gone, Current::Refreshed))
+        Ok(found.map_or(CurrentState::Gone, CurrentState::Refreshed))
     }
 
     /// The configurable attributes whose stored value a refresh contradicts.
-    pub(super) fn outdated_inputs(&self, stored: &Prior, found: &Prior) -> impl Iterator<Item = &Field> {
+    pub(super) fn outdated_inputs(&self, stored: &PriorState, found: &PriorState) -> impl Iterator<Item = &Field> {
         self.fields().fields().filter(move |field| {
             let [stored, found] = [stored, found].map(|state| outputs::field_property(field, &state.value));
             field.is_input() && !satisfies(found.as_ref(), stored.as_ref(), &field.shape)
@@ -76,26 +83,30 @@ impl EngineRequest {
     }
 
     /// The state and mark to store after a failed update. Returns `None` if the stored state is still accurate.
-    pub(super) async fn after_failed_update(&self, plan: &Plan, returned: Option<Prior>) -> Option<(Prior, Status)> {
+    pub(super) async fn state_after_failed_update(
+        &self,
+        plan: &Plan,
+        returned: Option<PriorState>,
+    ) -> Option<(PriorState, Status)> {
         let prior = &plan.prior;
         let returned = returned.unwrap_or_else(|| prior.clone());
         let untouched = returned.is_same_state(prior);
         let confirmed = self.without_planned_values(plan, returned);
         // If the provider returned a new ID, this includes the old one: the server may have rolled the rename back.
-        let attempted = self.attempted(&confirmed.value, &plan.planned);
+        let attempted = self.attempted_changes(&confirmed.value, &plan.planned);
         match self.locate(&confirmed, &attempted).await {
             Ok(Some(found)) if untouched && same_value(&found.value, &prior.value) => None,
             Ok(Some(found)) => {
-                let value = self.marked(&found.value, &plan.config, &prior.value);
+                let value = self.copy_secret_marks(&found.value, &plan.config, &prior.value);
                 // The mark stays after a successful read, because the server may still be working on the change.
-                Some((Prior { value, ..found }, Status::Unconfirmed(Attempted::new())))
+                Some((PriorState { value, ..found }, Status::Unconfirmed(AttemptedChanges::new())))
             }
             Ok(None) | Err(_) => Some((confirmed, Status::Unconfirmed(attempted))),
         }
     }
 
     /// The prior state, plus the values that the provider computed during the update, such as a new ID.
-    fn without_planned_values(&self, plan: &Plan, returned: Prior) -> Prior {
+    fn without_planned_values(&self, plan: &Plan, returned: PriorState) -> PriorState {
         let mut value = plan.prior.value.clone();
         for field in self.fields().fields().filter(|field| field.computed) {
             let name = &field.terraform;
@@ -105,13 +116,13 @@ impl EngineRequest {
                 value = value.with_attribute(Arc::clone(name), new.clone());
             }
         }
-        let moved = self.own_id(&value) != self.own_id(&plan.prior.value);
+        let moved = self.id_attribute(&value) != self.id_attribute(&plan.prior.value);
         let identity = if moved { returned.identity } else { plan.prior.identity.clone() };
         let private = if returned.private.is_empty() { plan.prior.private.clone() } else { returned.private };
-        Prior { value, identity, private, private_is_secret: returned.private_is_secret }
+        PriorState { value, identity, private, private_is_secret: returned.private_is_secret }
     }
 
-    fn attempted(&self, before: &Value, wanted: &Value) -> Attempted {
+    fn attempted_changes(&self, before: &Value, wanted: &Value) -> AttemptedChanges {
         let changed = self.fields().fields().filter(|field| !field.sensitive).filter_map(|field| {
             let new = wanted.attribute(&field.terraform).filter(|new| new.marks().is_empty())?.as_str()?;
             let old = before.attribute(&field.terraform)?.as_str();
@@ -121,7 +132,7 @@ impl EngineRequest {
     }
 
     /// Reads the object. If it is missing, tries each attempted value and then all of them, in case it was renamed.
-    async fn locate(&self, state: &Prior, attempted: &Attempted) -> Result<Option<Prior>, Failure> {
+    async fn locate(&self, state: &PriorState, attempted: &AttemptedChanges) -> Result<Option<PriorState>, Failure> {
         let all: Vec<_> = attempted.iter().filter(|(name, _)| state.value.attribute(name).is_some()).collect();
         let mut candidates = vec![&all[..0]];
         candidates.extend(all.chunks(1).chain((all.len() > 1).then_some(&all[..])));
@@ -129,7 +140,7 @@ impl EngineRequest {
             let value = changes.iter().fold(state.value.clone(), |value, (name, new)| {
                 value.with_attribute(name.as_str(), Value::string(new))
             });
-            if let Some(found) = self.look(&Prior { value, ..state.clone() }).await? {
+            if let Some(found) = self.read_state(&PriorState { value, ..state.clone() }).await? {
                 return Ok(Some(found));
             }
         }
@@ -141,7 +152,12 @@ impl EngineRequest {
     /// The engine stored the old inputs with the planned outputs. Such outputs contradict the old inputs, or already
     /// contain a value that only the new inputs set. That value can also be a default that the program now spells out,
     /// so it only counts if the old inputs would remove it, or if the engine retries an update (`is_retry`).
-    async fn before_unmarked_failure(&self, stored: &Prior, edit: &Edit<'_>, is_retry: bool) -> Option<Prior> {
+    async fn state_before_unmarked_failure(
+        &self,
+        stored: &PriorState,
+        edit: &Edit<'_>,
+        is_retry: bool,
+    ) -> Option<PriorState> {
         if !self.is_bridged() || edit.old_inputs.is_empty() {
             return None;
         }
@@ -175,7 +191,7 @@ impl EngineRequest {
                 before.value = before.value.with_attribute(Arc::clone(&field.terraform), unknowns_as_null(old));
             }
         }
-        before.value = self.marked(&before.value, &stored.value, &stored.value);
+        before.value = self.copy_secret_marks(&before.value, &stored.value, &stored.value);
         Some(before)
     }
 

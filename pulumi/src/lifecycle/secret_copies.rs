@@ -21,7 +21,7 @@ pub(crate) struct SecretInputs {
 }
 
 impl SecretInputs {
-    pub(super) fn of_resource(config: &Value) -> Self {
+    pub(super) fn from_resource_config(config: &Value) -> Self {
         let mut inputs = Self::default();
         inputs.collect("", config, false);
         inputs.long.add_marked(config);
@@ -29,13 +29,13 @@ impl SecretInputs {
     }
 
     /// Settings apply to all resources, so a short one must not match a value that is equal by chance.
-    pub(super) fn of_provider(config: &Value) -> Self {
-        Self { whole: BTreeSet::new(), ..Self::of_resource(config) }
+    pub(super) fn from_provider_config(config: &Value) -> Self {
+        Self { whole: BTreeSet::new(), ..Self::from_resource_config(config) }
     }
 
     fn collect(&mut self, name: &str, value: &Value, inside_secret: bool) {
         let is_secret = inside_secret || !value.marks().is_empty();
-        if is_secret && let Some(text) = text_of(value) {
+        if is_secret && let Some(text) = scalar_text(value) {
             self.whole.extend(value.as_str().map(str::to_owned));
             self.named.insert((name.to_owned(), text));
         }
@@ -51,7 +51,7 @@ impl SecretInputs {
         // A marked value is encrypted already.
         !self.named.is_empty()
             && value.marks().is_empty()
-            && (text_of(value).is_some_and(is_copy)
+            && (scalar_text(value).is_some_and(is_copy)
                 || in_keys()
                 || children(name, value).any(|(name, child)| self.occur_in(name, child)))
     }
@@ -76,7 +76,7 @@ impl SecretInputs {
     }
 }
 
-pub(super) fn text_of(value: &Value) -> Option<String> {
+pub(super) fn scalar_text(value: &Value) -> Option<String> {
     match value.kind() {
         ValueKind::String(text) if !text.is_empty() => Some(text.to_string()),
         ValueKind::Number(number) => Some(number.to_string()),
@@ -96,7 +96,7 @@ impl EngineRequest {
     ///
     /// The ID stays as it is: Pulumi cannot encrypt it. So does an attribute that equals its input, which has its own marks.
     pub(super) fn with_copies_marked(&self, value: Value, config: &Value) -> Value {
-        let own = SecretInputs::of_resource(config);
+        let own = SecretInputs::from_resource_config(config);
         let settings = self.package.secret_settings.read();
         self.fields().fields().filter(|field| !field.is_id).fold(value, |value, field| {
             let name = &field.terraform;
@@ -114,7 +114,7 @@ impl EngineRequest {
     /// Whether an ID would reveal a sensitive or secret attribute of the state.
     pub(super) fn reveals_secret(&self, id: &str, state: &Value) -> bool {
         let marked = self.schema().map(|schema| mark_sensitive(&schema.block, state));
-        marked.is_ok_and(|marked| SecretInputs::of_resource(&marked).occur_in("id", &Value::string(id)))
+        marked.is_ok_and(|marked| SecretInputs::from_resource_config(&marked).occur_in("id", &Value::string(id)))
     }
 }
 
@@ -131,7 +131,8 @@ mod tests {
             ("port", secret(Value::number(1))),
             ("name", Value::string("not-a-secret")),
         ]);
-        let (resource, provider) = (SecretInputs::of_resource(&config), SecretInputs::of_provider(&config));
+        let (resource, provider) =
+            (SecretInputs::from_resource_config(&config), SecretInputs::from_provider_config(&config));
         for (name, value, expected) in [
             ("url", Value::string("https://u:correct-horse@host"), (true, true)),
             ("code", Value::tuple([Value::string("ab")]), (true, true)),

@@ -25,7 +25,8 @@ impl EngineRequest {
         {
             let mut provider = self.deployment.provider();
             provider.error = None;
-            provider.settings = Some(Digest::of([Digest::of_properties(own), Digest::of(environment)]));
+            provider.settings =
+                Some(Digest::from_parts([Digest::from_properties(own), Digest::from_parts(environment)]));
             provider.secret_settings = Some(secrets.collect());
             provider.name = instance_name(&self.subject);
         }
@@ -36,7 +37,7 @@ impl EngineRequest {
     ///
     /// The engine does that to probe dependents and to refresh, before the program has registered the provider. Neither
     /// needs a response from the provider. Any request that does need one fails with this error.
-    pub(super) fn postpone_stored_settings_error(&self, failure: Failure) -> Result<(), Failure> {
+    pub(super) fn defer_stored_settings_error(&self, failure: Failure) -> Result<(), Failure> {
         let mut provider = self.deployment.provider();
         if provider.checked || !self.deployment.command.is_update {
             return Err(failure);

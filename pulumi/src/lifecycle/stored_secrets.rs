@@ -11,7 +11,7 @@ use denobridge_core::mask::carry_marks;
 use denobridge_core::planning::{mark_sensitive, with_elements};
 
 use super::EngineRequest;
-use super::secret_copies::{SecretInputs, children, text_of};
+use super::secret_copies::{SecretInputs, children, scalar_text};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
@@ -25,7 +25,7 @@ struct PlainInputs {
 }
 
 impl PlainInputs {
-    fn of(config: &Value) -> Self {
+    fn from_config(config: &Value) -> Self {
         let mut plain = Self::default();
         plain.collect("", config);
         plain
@@ -35,7 +35,7 @@ impl PlainInputs {
         if !value.marks().is_empty() {
             return;
         }
-        match text_of(value) {
+        match scalar_text(value) {
             Some(text) if value.as_str().is_some() => self.strings.extend([text]),
             text => self.named.extend(text.map(|text| (name.to_owned(), text))),
         }
@@ -48,7 +48,7 @@ impl PlainInputs {
         if value.marks().contains(Marks::SECRET) {
             return value.clone();
         }
-        if let Some(text) = text_of(value) {
+        if let Some(text) = scalar_text(value) {
             let is_plain = self.strings.contains(&text) || self.named.contains(&(name.to_owned(), text));
             return if is_plain { value.clone() } else { value.clone().with_marks(marks) };
         }
@@ -89,21 +89,21 @@ fn is_secret_collection(property: &PropertyValue) -> bool {
 
 impl EngineRequest {
     /// Registers the secrets of a stored resource for redaction.
-    pub(super) fn learn_resource(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) {
+    pub(super) fn register_resource_secrets(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) {
         if !outputs.values().any(is_secret_collection) {
-            return self.learn(&[outputs, old_inputs]);
+            return self.register_secrets(&[outputs, old_inputs]);
         }
         let (config, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
-        let plain = PlainInputs::of(&config);
+        let plain = PlainInputs::from_config(&config);
         let mut outputs = outputs.clone();
         outputs.values_mut().filter(|output| is_secret_collection(output)).for_each(|output| plain.remove_from(output));
-        self.learn(&[&outputs, old_inputs]);
+        self.register_secrets(&[&outputs, old_inputs]);
         // The schema can declare a plaintext input sensitive.
-        self.learn_from(&config);
+        self.register_value_secrets(&config);
     }
 
     /// Moves the mark of each secret collection in a stored state to the secrets inside it.
-    pub(super) fn with_marks_narrowed(&self, state: Value, old_inputs: &PropertyMap) -> Value {
+    pub(super) fn narrow_secret_marks(&self, state: Value, old_inputs: &PropertyMap) -> Value {
         let is_marked_collection = |value: &Value| !value.marks().is_empty() && value.children().next().is_some();
         // Pulumi stores a list of at most one block as that block, which then has the mark.
         let is_candidate = |output: &Value| {
@@ -111,7 +111,7 @@ impl EngineRequest {
         };
         let Some(schema) = self.schema().ok().filter(|_| state.children().any(is_candidate)) else { return state };
         let (config, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
-        let (plain, own) = (PlainInputs::of(&config), SecretInputs::of_resource(&config));
+        let (plain, own) = (PlainInputs::from_config(&config), SecretInputs::from_resource_config(&config));
         let settings = self.package.secret_settings.read();
         let declared = mark_sensitive(&schema.block, &state.clone().without_marks_deep());
         self.fields().fields().filter(|field| !field.sensitive).fold(state, |state, field| {
@@ -133,36 +133,36 @@ impl EngineRequest {
 mod tests {
     use super::*;
 
-    fn marks_of(output: &[(&str, &str)]) -> (Marks, Vec<Marks>) {
+    fn output_marks(output: &[(&str, &str)]) -> (Marks, Vec<Marks>) {
         let tags = [("key", Value::string("canary").with_marks(Marks::SECRET)), ("subnet", Value::string("public"))];
         let config = Value::object([("tags", Value::object(tags))]);
         let output = Value::object(output.iter().map(|(key, text)| (*key, Value::string(*text))));
-        let output = SecretInputs::of_resource(&config).mark_copies("all", &output);
-        let marked = PlainInputs::of(&config).mark_output("all", &output, !output.marks_deep().is_empty());
+        let output = SecretInputs::from_resource_config(&config).mark_copies("all", &output);
+        let marked = PlainInputs::from_config(&config).mark_output("all", &output, !output.marks_deep().is_empty());
         (marked.marks(), marked.children().map(Value::marks).collect())
     }
 
     #[test]
     fn plaintext_inputs_are_unmarked() {
-        let marks = marks_of(&[("key", "canary"), ("subnet", "public")]);
+        let marks = output_marks(&[("key", "canary"), ("subnet", "public")]);
         assert_eq!(marks, (Marks::NONE, vec![Marks::SECRET, Marks::NONE]));
     }
 
     #[test]
     fn server_values_are_withheld() {
-        let marks = marks_of(&[("key", "a canary"), ("region", "north"), ("subnet", "public")]);
+        let marks = output_marks(&[("key", "a canary"), ("region", "north"), ("subnet", "public")]);
         assert_eq!(marks, (Marks::WITHHELD, vec![Marks::SECRET, Marks::WITHHELD, Marks::NONE]));
     }
 
     #[test]
     fn document_with_secret_is_only_withheld() {
-        let marks = marks_of(&[("key", r#"{"key":"canary","subnet":"public"}"#)]);
+        let marks = output_marks(&[("key", r#"{"key":"canary","subnet":"public"}"#)]);
         assert_eq!(marks, (Marks::NONE, vec![Marks::WITHHELD]));
     }
 
     #[test]
     fn unexplained_outputs_stay_secret() {
-        let marks = marks_of(&[("key", "generated"), ("subnet", "public")]);
+        let marks = output_marks(&[("key", "generated"), ("subnet", "public")]);
         assert_eq!(marks, (Marks::WITHHELD, vec![Marks::SECRET, Marks::NONE]));
     }
 }

@@ -23,7 +23,7 @@ const SDK_TIMEOUTS: &str = "e2bfb730-ecaa-11e6-8f88-34363bc7c4c0";
 
 impl EngineRequest {
     /// Private data with this operation's timeout. SDKv2 reads the timeout of a deletion from there, not from the state.
-    pub(super) fn private_with_limit(&self, private: &Bytes) -> Bytes {
+    pub(super) fn private_with_timeout(&self, private: &Bytes) -> Bytes {
         let updated = || {
             let mut json: serde_json::Value = serde_json::from_slice(private).ok()?;
             let nanoseconds = i64::try_from(self.timeout()?.as_nanos()).ok()?;
@@ -34,7 +34,7 @@ impl EngineRequest {
     }
 
     /// Adds this operation's timeout to a configuration or state. Returns `None` if there is nothing to add.
-    pub(super) fn with_limit(&self, block: &Block, value: &Value) -> Option<Value> {
+    pub(super) fn with_timeout(&self, block: &Block, value: &Value) -> Option<Value> {
         let limit = self.timeout().filter(|_| !value.is_null())?;
         let Type::Object(members) = timeouts_type(block)? else { return None };
         let name =
@@ -48,19 +48,19 @@ impl EngineRequest {
             }
         };
         given.attribute(name).is_none_or(Value::is_null).then(|| {
-            let filled = given.with_attribute(name, Value::string(duration(limit)));
+            let filled = given.with_attribute(name, Value::string(format_go_duration(limit)));
             value.clone().with_attribute(TIMEOUTS, filled)
         })
     }
 }
 
 /// Returns the program's original `timeouts` if a value was merged into it.
-pub(super) fn said(filled: bool, value: &Value) -> Option<Value> {
+pub(super) fn original_timeouts(filled: bool, value: &Value) -> Option<Value> {
     value.attribute(TIMEOUTS).filter(|_| filled).cloned()
 }
 
 /// Restores the program's original `timeouts` in a state.
-pub(super) fn restored(value: Value, said: Option<&Value>) -> Value {
+pub(super) fn restore_timeouts(value: Value, said: Option<&Value>) -> Value {
     match said {
         Some(said) if value.attribute(TIMEOUTS).is_some() => value.with_attribute(TIMEOUTS, said.clone()),
         _ => value,
@@ -83,7 +83,7 @@ fn timeouts_type(block: &Block) -> Option<Type> {
 }
 
 /// Formats a duration for Go's `time.ParseDuration`.
-fn duration(limit: Duration) -> String {
+fn format_go_duration(limit: Duration) -> String {
     let milliseconds = limit.as_millis().max(1);
     if milliseconds.is_multiple_of(1000) { format!("{}s", milliseconds / 1000) } else { format!("{milliseconds}ms") }
 }
@@ -94,8 +94,8 @@ mod tests {
 
     #[test]
     fn formats_go_durations() {
-        assert_eq!(duration(Duration::from_secs(5400)), "5400s");
-        assert_eq!(duration(Duration::from_millis(1500)), "1500ms");
-        assert_eq!(duration(Duration::from_micros(10)), "1ms");
+        assert_eq!(format_go_duration(Duration::from_secs(5400)), "5400s");
+        assert_eq!(format_go_duration(Duration::from_millis(1500)), "1500ms");
+        assert_eq!(format_go_duration(Duration::from_micros(10)), "1ms");
     }
 }

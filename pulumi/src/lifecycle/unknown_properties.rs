@@ -1,6 +1,6 @@
 //! Ignores inputs that a bridged provider's schema does not define.
 //!
-//! See [`Conventions::passes_over_unknown_properties`](crate::Conventions) for the reason.
+//! See [`Conventions::ignores_unknown_properties`](crate::Conventions) for the reason.
 
 use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, PropertyStep, Shape};
 
@@ -10,19 +10,19 @@ use crate::translate::similar;
 
 impl EngineRequest {
     /// Removes unknown properties if the conventions allow them, and returns their paths.
-    pub(crate) fn take_unknown(&self, inputs: &mut PropertyMap) -> Vec<Unknown> {
+    pub(crate) fn take_unknown(&self, inputs: &mut PropertyMap) -> Vec<UnknownProperty> {
         let mut found = Vec::new();
         // Function arguments and provider settings are always validated by name.
         let checked = matches!(self.kind(), None | Some(ComponentKind::Function));
-        if !checked && self.conventions().passes_over_unknown_properties() {
-            take(inputs, self.fields(), &mut PropertyPath::root(), &mut found);
+        if !checked && self.conventions().ignores_unknown_properties() {
+            take_from_object(inputs, self.fields(), &mut PropertyPath::root(), &mut found);
         }
         found
     }
 
     /// Warns about each ignored property.
-    pub(crate) fn warn_of_unknown(&self, found: &[Unknown]) {
-        for Unknown { path, similar } in found {
+    pub(crate) fn warn_unknown_properties(&self, found: &[UnknownProperty]) {
+        for UnknownProperty { path, similar } in found {
             let hint = similar.as_ref().map(|name| format!("\nhint: did you mean `{name}`?")).unwrap_or_default();
             self.warn_once(&format!("ignoring unknown property `{path}`{hint}"));
         }
@@ -30,13 +30,18 @@ impl EngineRequest {
 }
 
 /// A property that the schema does not have.
-pub(crate) struct Unknown {
+pub(crate) struct UnknownProperty {
     path: PropertyPath,
     /// A similar valid name to suggest.
     similar: Option<String>,
 }
 
-fn take(inputs: &mut PropertyMap, names: &ObjectNames, path: &mut PropertyPath, found: &mut Vec<Unknown>) {
+fn take_from_object(
+    inputs: &mut PropertyMap,
+    names: &ObjectNames,
+    path: &mut PropertyPath,
+    found: &mut Vec<UnknownProperty>,
+) {
     inputs.retain(|name, value| {
         // Names with two leading underscores belong to the engine. Null is equivalent to unset.
         if name.starts_with("__") || value.is_null() {
@@ -45,11 +50,11 @@ fn take(inputs: &mut PropertyMap, names: &ObjectNames, path: &mut PropertyPath, 
         path.push(PropertyStep::Name(name.as_str().into()));
         let field = names.by_pulumi(name);
         match field {
-            Some(field) => take_inside(value, &field.shape, path, found),
+            Some(field) => take_from_value(value, &field.shape, path, found),
             None => {
                 let known = names.fields().filter(|field| field.is_input()).map(|field| &*field.pulumi);
                 let similar = similar(name, known).map(str::to_owned);
-                found.push(Unknown { path: path.clone(), similar });
+                found.push(UnknownProperty { path: path.clone(), similar });
             }
         }
         path.pop();
@@ -57,29 +62,34 @@ fn take(inputs: &mut PropertyMap, names: &ObjectNames, path: &mut PropertyPath, 
     });
 }
 
-fn take_inside(value: &mut PropertyValue, shape: &Shape, path: &mut PropertyPath, found: &mut Vec<Unknown>) {
+fn take_from_value(
+    value: &mut PropertyValue,
+    shape: &Shape,
+    path: &mut PropertyPath,
+    found: &mut Vec<UnknownProperty>,
+) {
     match (value, shape) {
         (PropertyValue::Secret(inner) | PropertyValue::Output(Output { value: Some(inner), .. }), shape) => {
-            take_inside(inner, shape, path, found);
+            take_from_value(inner, shape, path, found);
         }
-        (PropertyValue::Object(entries), Shape::Object(names)) => take(entries, names, path, found),
+        (PropertyValue::Object(entries), Shape::Object(names)) => take_from_object(entries, names, path, found),
         (PropertyValue::Object(entries), Shape::Map(element)) => {
             for (key, value) in entries {
                 path.push(PropertyStep::Name(key.as_str().into()));
-                take_inside(value, element, path, found);
+                take_from_value(value, element, path, found);
                 path.pop();
             }
         }
         (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
             for (index, value) in items.iter_mut().enumerate() {
                 path.push(PropertyStep::Index(index));
-                take_inside(value, element, path, found);
+                take_from_value(value, element, path, found);
                 path.pop();
             }
         }
         // A flattened list or set is represented by its single element.
         (value @ PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
-            take_inside(value, element, path, found);
+            take_from_value(value, element, path, found);
         }
         _ => {}
     }

@@ -39,13 +39,13 @@ fn expand_nested(nested: &NestedBlock, value: &Value) -> Value {
 }
 
 /// Whether a diagnostic is about a block whose presence or number is unknown. Some providers cannot process that.
-pub(super) fn blames_unknown_blocks(block: &Block, config: &Value, diagnostic: &Diagnostic) -> bool {
+pub(super) fn refers_to_unknown_blocks(block: &Block, config: &Value, diagnostic: &Diagnostic) -> bool {
     let nested = diagnostic.attribute.first_attribute().and_then(|name| block.nested_block(name));
     nested.is_some_and(|nested| has_unknown_blocks(nested, config))
 }
 
 /// The top-level blocks whose number is unknown.
-pub(super) fn uncounted_blocks<'b>(block: &'b Block, config: &Value) -> impl Iterator<Item = &'b NestedBlock> {
+pub(super) fn unknown_count_blocks<'b>(block: &'b Block, config: &Value) -> impl Iterator<Item = &'b NestedBlock> {
     let repeated = block.blocks.iter().filter(|nested| nested.nesting != Nesting::Single);
     repeated.filter(|nested| config.attribute(&nested.name).is_some_and(|blocks| !blocks.is_known()))
 }
@@ -66,9 +66,9 @@ fn has_unknown_blocks(nested: &NestedBlock, parent: &Value) -> bool {
 /// Other forms of a configuration, to try in order if the provider rejects an untyped unknown inside a dynamic value.
 ///
 /// The first assumes that the unknown has the type of its siblings. The second makes the enclosing value unknown.
-pub(super) fn alternatives(block: &Block, config: &Value) -> Vec<Value> {
+pub(super) fn fallback_configs(block: &Block, config: &Value) -> Vec<Value> {
     let ty = block.implied_type();
-    let forms = [typed_like_siblings, widened].map(|rewrite| rewrite_dynamic(config, &ty, rewrite));
+    let forms = [infer_types_from_siblings, widen_unknowns].map(|rewrite| rewrite_dynamic(config, &ty, rewrite));
     forms.into_iter().filter(|form| form != config).collect()
 }
 
@@ -89,20 +89,20 @@ fn is_untyped_unknown(value: &Value) -> bool {
     matches!(value.kind(), ValueKind::Unknown(Type::Dynamic, _))
 }
 
-fn typed_like_siblings(value: &Value) -> Value {
+fn infer_types_from_siblings(value: &Value) -> Value {
     let mut types = value.children().filter(|part| part.is_wholly_known() && !part.is_null()).map(Value::ty);
     let common = types.next().filter(|first| types.all(|ty| ty == *first));
     map_children(value, |part| match &common {
         Some(ty) if is_untyped_unknown(part) => Value::unknown(ty.clone()).with_marks(part.marks()),
-        _ => typed_like_siblings(part),
+        _ => infer_types_from_siblings(part),
     })
 }
 
-fn widened(value: &Value) -> Value {
+fn widen_unknowns(value: &Value) -> Value {
     if value.children().any(is_untyped_unknown) {
         Value::unknown(Type::Dynamic).with_marks(value.marks_deep())
     } else {
-        map_children(value, widened)
+        map_children(value, widen_unknowns)
     }
 }
 

@@ -5,7 +5,7 @@ use denobridge_core::planning::Action;
 use super::EngineRequest;
 use super::diff::Edit;
 use super::plan::Plan;
-use super::recovery::Current;
+use super::recovery::CurrentState;
 use crate::assets;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
@@ -16,39 +16,45 @@ impl EngineRequest {
         if self.is_action() {
             return self.update_action(edit.outputs, edit.inputs.clone()).await.map(|applied| applied.outputs);
         }
-        self.learn_resource(edit.outputs, edit.old_inputs);
-        self.learn(&[edit.inputs]);
-        let stored = self.prior(edit.outputs, edit.old_inputs).await?;
+        self.register_resource_secrets(edit.outputs, edit.old_inputs);
+        self.register_secrets(&[edit.inputs]);
+        let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
         // The engine only updates an unchanged resource if its last operation failed.
         let is_retry = self.is_bridged() && self.progress().has_changes == Some(false);
-        let (prior, refreshed) = match self.current(&stored, edit, is_retry).await? {
-            Current::Stored(prior) => (prior, false),
-            Current::Refreshed(prior) | Current::Verified(prior) => (prior, true),
-            Current::Gone => {
-                return Err(self.failed(&["the object no longer exists.\nhint: run `pulumi up --refresh`".to_owned()]));
+        let (prior, refreshed) = match self.current_state(&stored, edit, is_retry).await? {
+            CurrentState::Stored(prior) => (prior, false),
+            CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => (prior, true),
+            CurrentState::Gone => {
+                return Err(self
+                    .provider_failure(&["the object no longer exists.\nhint: run `pulumi up --refresh`".to_owned()]));
             }
         };
         let mut loaded = edit.inputs.clone();
         assets::load(&mut loaded).await?;
-        let config = self.config_over(loaded, &prior.value, edit.ignored)?;
+        let config = self.config_with_prior(loaded, &prior.value, edit.ignored)?;
         let plan = self.plan(prior, config).await?;
         if self.status(edit.outputs)? == Status::Tainted {
             // An error hook retries a failed create as an update. A plain error would drop the object from the state.
-            let reason =
-                self.reason("cannot update a resource whose creation failed.\nhint: run `pulumi up` to replace it");
-            return Err(self.incomplete(self.kept(&stored)?, &Status::Tainted, edit.inputs, vec![reason]));
+            let reason = self
+                .format_reason("cannot update a resource whose creation failed.\nhint: run `pulumi up` to replace it");
+            return Err(self.incomplete_error(
+                self.encode_state(&stored)?,
+                &Status::Tainted,
+                edit.inputs,
+                vec![reason],
+            ));
         }
         if plan.action == Action::Replace {
             return Err(self.unplanned_replacement(&plan));
         }
         if self.is_preview() {
-            return Ok(self.previewed(&plan));
+            return Ok(self.preview_outputs(&plan));
         }
         let finishes_create = !self.is_bridged() && stored.is_repairable();
         let only_state_changes = plan.action == Action::NoOp
             && ((refreshed && !finishes_create) || self.needs_rewrite(edit.outputs, &stored.value));
         let outputs = if only_state_changes {
-            self.written_anew(&plan.prior, &plan.config)?
+            self.rewrite_outputs(&plan.prior, &plan.config)?
         } else {
             // A script finishes a failed create in an update without changes.
             self.apply(plan, edit.inputs).await?.outputs
@@ -60,7 +66,7 @@ impl EngineRequest {
     fn unplanned_replacement(&self, plan: &Plan) -> Failure {
         let paths: Vec<_> =
             plan.requires_replace.iter().map(|path| format!("`{}`", self.fields().to_pulumi(path))).collect();
-        self.failed(&[format!(
+        self.provider_failure(&[format!(
             "an update was planned, but the provider now requires a replacement because of {}.\n\
              hint: run `pulumi up --refresh`",
             paths.join(", ")

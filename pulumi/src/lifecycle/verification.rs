@@ -1,17 +1,17 @@
 //! Reads resources whose state may be outdated, because a dependency was deleted or the provider's settings changed.
 //!
-//! [`Unverified`](crate::deployment::unverified::Unverified) stores the causes until an update has checked the resource.
+//! [`UnverifiedResources`](crate::deployment::unverified::UnverifiedResources) stores the causes until an update has checked the resource.
 
 use std::collections::BTreeSet;
 
 use denobridge_core::planning::Action;
 
-use super::prior::Prior;
-use super::recovery::Current;
+use super::prior::PriorState;
+use super::recovery::CurrentState;
 use super::{Edit, EngineRequest};
 use crate::deployment::Refresh;
 use crate::deployment::digest::Digest;
-use crate::deployment::forecast::interpolated;
+use crate::deployment::forecast::interpolated_text;
 use crate::deployment::unverified::Cause;
 use crate::errors::Failure;
 use crate::property_value::{PropertyMap, PropertyValue};
@@ -26,16 +26,16 @@ impl EngineRequest {
     /// Identifies an object by its type and ID. An object without an ID is identified by its public outputs.
     pub(super) fn object_key(&self, outputs: &PropertyMap) -> Digest {
         let key = match self.public_output(outputs, "id") {
-            Some(id) => Digest::of([id]),
-            None => Digest::of_properties(
+            Some(id) => Digest::from_parts([id]),
+            None => Digest::from_properties(
                 outputs.iter().filter(|(name, value)| !name.starts_with("__") && !value.contains_secret()),
             ),
         };
-        Digest::of([self.type_name.as_bytes(), key.as_ref()])
+        Digest::from_parts([self.type_name.as_bytes(), key.as_ref()])
     }
 
     fn public_output(&self, outputs: &PropertyMap, attribute: &str) -> Option<String> {
-        interpolated(outputs.get(&*self.fields().by_terraform(attribute)?.pulumi)?)
+        interpolated_text(outputs.get(&*self.fields().by_terraform(attribute)?.pulumi)?)
     }
 
     /// The last segment of an ID or name.
@@ -105,24 +105,24 @@ impl EngineRequest {
     }
 
     /// Reads the object if there is a reason to doubt the `stored` state.
-    pub(super) async fn verify(&self, stored: &Prior, edit: &Edit<'_>) -> Result<Current, Failure> {
+    pub(super) async fn verify(&self, stored: &PriorState, edit: &Edit<'_>) -> Result<CurrentState, Failure> {
         // The engine only refreshes resources that were written with the option, and only with the stored settings.
         let progress = self.progress();
         if self.package.options.refresh_before_update && progress.checked && progress.refresh != Refresh::Done {
-            return Ok(self.look(stored).await?.map_or(Current::Gone, Current::Verified));
+            return Ok(self.read_state(stored).await?.map_or(CurrentState::Gone, CurrentState::Verified));
         }
         let causes = self.causes(edit);
         if causes.is_empty() {
-            return Ok(Current::Stored(stored.clone()));
+            return Ok(CurrentState::Stored(stored.clone()));
         }
         let is_guess = causes.iter().all(|cause| matches!(cause, Cause::Deleted(_)));
-        match self.look(stored).await {
-            Ok(None) => Ok(Current::Gone),
+        match self.read_state(stored).await {
+            Ok(None) => Ok(CurrentState::Gone),
             // The resource may only share a name with the deleted object, which must not lead to a replacement.
             Ok(Some(found)) if is_guess && self.would_replace(&found, edit).await => {
-                Ok(Current::Verified(stored.clone()))
+                Ok(CurrentState::Verified(stored.clone()))
             }
-            Ok(Some(found)) => Ok(Current::Verified(found)),
+            Ok(Some(found)) => Ok(CurrentState::Verified(found)),
             // A read can fail while the dependency is missing. That must not block the update that creates it.
             Err(Failure::Provider(error)) => {
                 if !is_guess && progress.checked {
@@ -132,13 +132,13 @@ impl EngineRequest {
                     ));
                     self.flush_log().await;
                 }
-                Ok(Current::Stored(stored.clone()))
+                Ok(CurrentState::Stored(stored.clone()))
             }
             Err(failure) => Err(failure),
         }
     }
 
-    async fn would_replace(&self, found: &Prior, edit: &Edit<'_>) -> bool {
+    async fn would_replace(&self, found: &PriorState, edit: &Edit<'_>) -> bool {
         let plan = self.trial_plan(found, edit.old_inputs.clone(), edit.ignored).await;
         plan.is_ok_and(|plan| plan.action == Action::Replace)
     }
@@ -146,7 +146,7 @@ impl EngineRequest {
 
 /// The parts of a value's strings that could be the name of another object.
 fn segments(value: &PropertyValue) -> Vec<String> {
-    let string = interpolated(value).filter(|string| string.len() <= MAX_LOCATION_LENGTH).unwrap_or_default();
+    let string = interpolated_text(value).filter(|string| string.len() <= MAX_LOCATION_LENGTH).unwrap_or_default();
     let own = string.split(SEPARATORS).flat_map(|segment| segment.split('.').chain([segment]));
     own.filter(|part| !part.is_empty()).map(str::to_owned).chain(value.children().flat_map(segments)).collect()
 }

@@ -8,11 +8,11 @@ use std::time::Instant;
 use denobridge_core::{Call, CallError, Provider};
 
 use super::EngineRequest;
-use crate::errors::{Failure, in_seconds};
+use crate::errors::{Failure, format_seconds};
 
 impl EngineRequest {
     /// Sends one request to the provider and returns its response.
-    pub(crate) async fn ask<'a, T, F>(
+    pub(crate) async fn call_provider<'a, T, F>(
         &'a self,
         request: impl FnOnce(&'a dyn Provider, &'a Call) -> F,
     ) -> Result<T, Failure>
@@ -21,13 +21,13 @@ impl EngineRequest {
     {
         // A cancelled operation must not start its next step, which may be the one that changes something.
         if self.cancellation.is_cancelled() {
-            return Err(self.stopped("no further requests were sent to the provider"));
+            return Err(self.cancellation_failure("no further requests were sent to the provider"));
         }
         if let Some(error) = self.deployment.provider().error.clone() {
             return Err(Failure::Provider(error));
         }
         let response = request(&*self.package.served.provider, &self.call);
-        let response = async { response.await.map_err(|error| self.call_failed(&error)) };
+        let response = async { response.await.map_err(|error| self.call_failure(&error)) };
         tokio::pin!(response);
         let deadline = async {
             match self.deadline {
@@ -42,9 +42,9 @@ impl EngineRequest {
             () = deadline => {}
         }
         if self.is_bridged() {
-            if let Some(limit) = self.limit_reached() {
+            if let Some(limit) = self.timeout_message() {
                 if self.verb() == "read" {
-                    return Err(self.stopped("stopped waiting for the read to finish"));
+                    return Err(self.cancellation_failure("stopped waiting for the read to finish"));
                 }
                 self.warn_once(&format!(
                     "{limit}; still waiting for the provider so that the result can be saved to state"
@@ -54,34 +54,34 @@ impl EngineRequest {
         }
         self.cancellation.cancel();
         tokio::time::timeout(self.limits.grace, response).await.unwrap_or_else(|_| {
-            let grace = in_seconds(self.limits.grace);
-            Err(self.stopped(&format!(
+            let grace = format_seconds(self.limits.grace);
+            Err(self.cancellation_failure(&format!(
                 "the provider did not respond within {grace}, so the state of the resource is unknown"
             )))
         })
     }
 
-    fn call_failed(&self, error: &CallError) -> Failure {
+    fn call_failure(&self, error: &CallError) -> Failure {
         match error {
-            CallError::Cancelled => self.stopped("the provider has stopped"),
-            CallError::DeadlineExceeded { .. } if self.limit_reached().is_some() => {
-                self.stopped("the provider has stopped")
+            CallError::Cancelled => self.cancellation_failure("the provider has stopped"),
+            CallError::DeadlineExceeded { .. } if self.timeout_message().is_some() => {
+                self.cancellation_failure("the provider has stopped")
             }
-            other => Failure::Provider(self.message(&other.to_string())),
+            other => Failure::Provider(self.format_message(&other.to_string())),
         }
     }
 
-    fn stopped(&self, outcome: &str) -> Failure {
-        match self.limit_reached() {
-            Some(limit) => Failure::TimedOut(self.message(&format!("{limit}; {outcome}"))),
-            None => Failure::Cancelled(self.message(&format!("cancelled; {outcome}"))),
+    fn cancellation_failure(&self, outcome: &str) -> Failure {
+        match self.timeout_message() {
+            Some(limit) => Failure::TimedOut(self.format_message(&format!("{limit}; {outcome}"))),
+            None => Failure::Cancelled(self.format_message(&format!("cancelled; {outcome}"))),
         }
     }
 
     /// Describes the user's timeout if it has expired.
-    pub(super) fn limit_reached(&self) -> Option<String> {
+    pub(super) fn timeout_message(&self) -> Option<String> {
         let timeout =
             self.limits.timeout.filter(|_| self.deadline.is_some_and(|deadline| deadline <= Instant::now()))?;
-        Some(format!("timed out after {} (`customTimeouts.{}`)", in_seconds(timeout), self.verb()))
+        Some(format!("timed out after {} (`customTimeouts.{}`)", format_seconds(timeout), self.verb()))
     }
 }

@@ -236,17 +236,17 @@ impl PropertyValue {
 
 /// Builds a path while an error propagates, so that successful conversions allocate no paths.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Trail(Vec<PropertyStep>);
+pub(crate) struct ErrorPath(Vec<PropertyStep>);
 
-impl Trail {
+impl ErrorPath {
     /// Prepends a property name.
-    pub(crate) fn inside_key(mut self, name: &str) -> Self {
+    pub(crate) fn prepend_key(mut self, name: &str) -> Self {
         self.0.push(PropertyStep::Name(name.into()));
         self
     }
 
     /// Prepends an array index.
-    pub(crate) fn inside_index(mut self, index: usize) -> Self {
+    pub(crate) fn prepend_index(mut self, index: usize) -> Self {
         self.0.push(PropertyStep::Index(index));
         self
     }

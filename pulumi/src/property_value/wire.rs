@@ -13,8 +13,8 @@ use prost_types::{ListValue, Value};
 use thiserror::Error;
 
 use super::{
-    Archive, ArchiveContent, Asset, AssetContent, Output, PropertyMap, PropertyValue, ResourceReference,
-    ResourceReferenceId, Trail,
+    Archive, ArchiveContent, Asset, AssetContent, ErrorPath, Output, PropertyMap, PropertyValue, ResourceReference,
+    ResourceReferenceId,
 };
 use crate::proto::Struct;
 
@@ -45,7 +45,7 @@ pub(super) mod signature {
 pub const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /// Sentinels for typed unknown values. They are accepted but never sent.
-const UNKNOWN_OF_A_KIND: [&str; 6] = [
+const TYPED_UNKNOWNS: [&str; 6] = [
     "1c4a061d-8072-4f0a-a4cb-0ff528b18fe7",
     "3eeb2bf0-c639-47a8-9e75-3b44932eb421",
     "6a19a0b0-7e62-4c92-b797-7f8e31da9cc2",
@@ -57,7 +57,7 @@ const UNKNOWN_OF_A_KIND: [&str; 6] = [
 /// Whether a string is a sentinel for an unknown value.
 #[must_use]
 pub fn is_unknown(text: &str) -> bool {
-    text == UNKNOWN || UNKNOWN_OF_A_KIND.contains(&text)
+    text == UNKNOWN || TYPED_UNKNOWNS.contains(&text)
 }
 
 /// Whether a protobuf JSON object is a secret or a secret output.
@@ -71,24 +71,24 @@ pub(crate) fn is_secret_signature(members: &serde_json::Map<String, serde_json::
 
 /// An error decoding a property value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("failed to decode a property value from the Pulumi engine{}: {problem}", at(&.trail.path()))]
+#[error("failed to decode a property value from the Pulumi engine{}: {problem}", path_suffix(&.trail.path()))]
 pub struct WireError {
-    trail: Trail,
+    trail: ErrorPath,
     /// The cause. It never includes a value.
     pub problem: WireProblem,
 }
 
-pub(crate) fn at(path: &PropertyPath) -> String {
+pub(crate) fn path_suffix(path: &PropertyPath) -> String {
     if path.is_root() { String::new() } else { format!(" at `{path}`") }
 }
 
 impl WireError {
-    fn inside_key(self, name: &str) -> Self {
-        Self { trail: self.trail.inside_key(name), ..self }
+    fn prepend_key(self, name: &str) -> Self {
+        Self { trail: self.trail.prepend_key(name), ..self }
     }
 
-    fn inside_index(self, index: usize) -> Self {
-        Self { trail: self.trail.inside_index(index), ..self }
+    fn prepend_index(self, index: usize) -> Self {
+        Self { trail: self.trail.prepend_index(index), ..self }
     }
 }
 
@@ -126,9 +126,9 @@ pub fn decode(message: Option<Struct>) -> Result<PropertyMap, WireError> {
             Ok(value) => Ok((key, value)),
             // The full path would be too long to display.
             Err(WireError { problem: WireProblem::TooDeep, .. }) => {
-                Err(WireError { trail: Trail::default(), problem: WireProblem::TooDeep }.inside_key(&key))
+                Err(WireError { trail: ErrorPath::default(), problem: WireProblem::TooDeep }.prepend_key(&key))
             }
-            Err(error) => Err(error.inside_key(&key)),
+            Err(error) => Err(error.prepend_key(&key)),
         }
     });
     fields.collect()
@@ -147,7 +147,7 @@ fn encode_fields(properties: &PropertyMap) -> Fields {
 type Fields = BTreeMap<String, Value>;
 
 fn fail<T>(problem: WireProblem) -> Result<T, WireError> {
-    Err(WireError { trail: Trail::default(), problem })
+    Err(WireError { trail: ErrorPath::default(), problem })
 }
 
 /// Decodes entries with a remaining depth of `levels`.
@@ -156,7 +156,7 @@ fn decode_fields(fields: Fields, levels: usize) -> Result<PropertyMap, WireError
         .into_iter()
         .map(|(key, value)| match decode_value(value, levels) {
             Ok(value) => Ok((key, value)),
-            Err(error) => Err(error.inside_key(&key)),
+            Err(error) => Err(error.prepend_key(&key)),
         })
         .collect()
 }
@@ -177,7 +177,7 @@ fn decode_value(value: Value, levels: usize) -> Result<PropertyValue, WireError>
             let levels = inner(levels)?;
             let items = list.values.into_iter().enumerate();
             let items =
-                items.map(|(index, value)| decode_value(value, levels).map_err(|error| error.inside_index(index)));
+                items.map(|(index, value)| decode_value(value, levels).map_err(|error| error.prepend_index(index)));
             PropertyValue::Array(items.collect::<Result<_, _>>()?)
         }
         Some(Kind::StructValue(object)) => decode_object(object.fields, inner(levels)?)?,
@@ -196,14 +196,14 @@ fn decode_object(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
         signature::OUTPUT => decode_output(fields, levels),
         signature::RESOURCE => decode_resource(&fields),
         signature::ASSET => Ok(PropertyValue::Asset(Asset {
-            hash: text(&fields, "hash"),
-            content: text(&fields, "text")
+            hash: string_field(&fields, "hash"),
+            content: string_field(&fields, "text")
                 .map(AssetContent::Text)
-                .or_else(|| present(&fields, "path").map(AssetContent::Path))
-                .or_else(|| present(&fields, "uri").map(AssetContent::Uri)),
+                .or_else(|| non_empty_field(&fields, "path").map(AssetContent::Path))
+                .or_else(|| non_empty_field(&fields, "uri").map(AssetContent::Uri)),
         })),
         signature::ARCHIVE => decode_archive(fields, levels),
-        signature::BYTES => match text(&fields, "value").and_then(|text| STANDARD.decode(text).ok()) {
+        signature::BYTES => match string_field(&fields, "value").and_then(|text| STANDARD.decode(text).ok()) {
             // Valid UTF-8 becomes a string, so that each value has one representation.
             Some(bytes) => Ok(match String::from_utf8(bytes) {
                 Ok(text) => PropertyValue::String(text),
@@ -229,23 +229,23 @@ fn decode_output(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
 }
 
 fn decode_resource(fields: &Fields) -> Result<PropertyValue, WireError> {
-    let Some(urn) = text(fields, "urn") else {
+    let Some(urn) = string_field(fields, "urn") else {
         return fail(WireProblem::Member { kind: "resource reference", member: "urn" });
     };
-    let id = text(fields, "id").map(|id| {
+    let id = string_field(fields, "id").map(|id| {
         if id.is_empty() || is_unknown(&id) { ResourceReferenceId::Unknown } else { ResourceReferenceId::Known(id) }
     });
-    let package_version = text(fields, "packageVersion").unwrap_or_default();
+    let package_version = string_field(fields, "packageVersion").unwrap_or_default();
     Ok(PropertyValue::Resource(ResourceReference { urn, id, package_version }))
 }
 
 fn decode_archive(mut fields: Fields, levels: usize) -> Result<PropertyValue, WireError> {
-    let hash = text(&fields, "hash");
+    let hash = string_field(&fields, "hash");
     let content = match fields.remove("assets").and_then(|value| value.kind) {
         Some(Kind::StructValue(assets)) => Some(ArchiveContent::Assets(decode_fields(assets.fields, levels)?)),
-        _ => present(&fields, "path")
+        _ => non_empty_field(&fields, "path")
             .map(ArchiveContent::Path)
-            .or_else(|| present(&fields, "uri").map(ArchiveContent::Uri)),
+            .or_else(|| non_empty_field(&fields, "uri").map(ArchiveContent::Uri)),
     };
     Ok(PropertyValue::Archive(Archive { hash, content }))
 }
@@ -257,13 +257,13 @@ fn as_text(value: &Value) -> Option<&str> {
     }
 }
 
-fn text(fields: &Fields, member: &str) -> Option<String> {
+fn string_field(fields: &Fields, member: &str) -> Option<String> {
     fields.get(member).and_then(as_text).map(str::to_owned)
 }
 
 /// Returns a non-empty field. SDKs write empty strings for unused fields.
-fn present(fields: &Fields, member: &str) -> Option<String> {
-    text(fields, member).filter(|text| !text.is_empty())
+fn non_empty_field(fields: &Fields, member: &str) -> Option<String> {
+    string_field(fields, member).filter(|text| !text.is_empty())
 }
 
 pub(super) fn encode_value(value: &PropertyValue) -> Value {
@@ -275,8 +275,10 @@ pub(super) fn encode_value(value: &PropertyValue) -> Value {
         PropertyValue::Unknown => Kind::StringValue(UNKNOWN.to_owned()),
         PropertyValue::Array(items) => Kind::ListValue(ListValue { values: items.iter().map(encode_value).collect() }),
         PropertyValue::Object(entries) => struct_kind(encode_fields(entries)),
-        PropertyValue::Bytes(bytes) => special(signature::BYTES, [("value", Some(text_value(STANDARD.encode(bytes))))]),
-        PropertyValue::Secret(inner) => special(signature::SECRET, [("value", Some(encode_value(inner)))]),
+        PropertyValue::Bytes(bytes) => {
+            signature_object(signature::BYTES, [("value", Some(text_value(STANDARD.encode(bytes))))])
+        }
+        PropertyValue::Secret(inner) => signature_object(signature::SECRET, [("value", Some(encode_value(inner)))]),
         PropertyValue::Output(output) => encode_output(output),
         PropertyValue::Asset(asset) => encode_asset(asset),
         PropertyValue::Archive(archive) => encode_archive(archive),
@@ -287,7 +289,7 @@ pub(super) fn encode_value(value: &PropertyValue) -> Value {
 
 fn encode_output(output: &Output) -> Kind {
     let dependencies = ListValue { values: output.dependencies.iter().map(|urn| text_value(urn.as_str())).collect() };
-    special(
+    signature_object(
         signature::OUTPUT,
         [
             ("value", output.value.as_deref().map(encode_value)),
@@ -307,7 +309,7 @@ fn encode_asset(asset: &Asset) -> Kind {
         Some(AssetContent::Uri(uri)) => ("uri", Some(text_value(uri.as_str()))),
         None => ("text", None),
     };
-    special(signature::ASSET, [("hash", asset.hash.as_deref().map(text_value)), content])
+    signature_object(signature::ASSET, [("hash", asset.hash.as_deref().map(text_value)), content])
 }
 
 fn encode_archive(archive: &Archive) -> Kind {
@@ -319,7 +321,7 @@ fn encode_archive(archive: &Archive) -> Kind {
         Some(ArchiveContent::Uri(uri)) => ("uri", Some(text_value(uri.as_str()))),
         None => ("path", None),
     };
-    special(signature::ARCHIVE, [("hash", archive.hash.as_deref().map(text_value)), content])
+    signature_object(signature::ARCHIVE, [("hash", archive.hash.as_deref().map(text_value)), content])
 }
 
 fn encode_resource(reference: &ResourceReference) -> Kind {
@@ -328,7 +330,7 @@ fn encode_resource(reference: &ResourceReference) -> Kind {
         ResourceReferenceId::Known(id) => text_value(id.as_str()),
     });
     let version = (!reference.package_version.is_empty()).then(|| text_value(reference.package_version.as_str()));
-    special(
+    signature_object(
         signature::RESOURCE,
         [("urn", Some(text_value(reference.urn.as_str()))), ("id", id), ("packageVersion", version)],
     )
@@ -338,7 +340,7 @@ fn text_value(text: impl Into<String>) -> Value {
     Value { kind: Some(Kind::StringValue(text.into())) }
 }
 
-fn special<const N: usize>(signature: &str, members: [(&str, Option<Value>); N]) -> Kind {
+fn signature_object<const N: usize>(signature: &str, members: [(&str, Option<Value>); N]) -> Kind {
     let mut fields = Fields::from([(SIGNATURE_KEY.to_owned(), text_value(signature))]);
     fields.extend(members.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
     struct_kind(fields)
@@ -414,7 +416,7 @@ mod tests {
 
     #[test]
     fn decodes_nested_unknown_sentinels() {
-        for sentinel in UNKNOWN_OF_A_KIND.iter().chain([&UNKNOWN]) {
+        for sentinel in TYPED_UNKNOWNS.iter().chain([&UNKNOWN]) {
             let decoded = decode(Some(object(&[("q", text_value(*sentinel))]))).expect("decodes");
             assert_eq!(decoded["p"], PropertyValue::Object(BTreeMap::from([("q".to_owned(), PropertyValue::Unknown)])));
         }

@@ -13,7 +13,7 @@ use prost_types::value::Kind;
 use prost_types::{ListValue, Value};
 
 /// Deeper values are dropped. The limit is one more than readers accept, so they still detect excessive nesting.
-const MOST_VALUES: usize = crate::property_value::wire::MAX_RECORD_NESTING + 2;
+const MAX_VALUE_DEPTH: usize = crate::property_value::wire::MAX_RECORD_NESTING + 2;
 
 /// An object with its entries in order of name.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -77,15 +77,15 @@ fn merge_entry(
     depth: usize,
 ) -> Result<(), DecodeError> {
     if tag != 1 {
-        return skip(tag, wire_type, buffer);
+        return skip_unknown_field(tag, wire_type, buffer);
     }
     let (mut key, mut value) = (String::new(), Value::default());
-    let mut entry = message(wire_type, buffer)?;
+    let mut entry = read_message(wire_type, buffer)?;
     while entry.has_remaining() {
         match encoding::decode_key(&mut entry)? {
             (1, wire_type) => encoding::string::merge(wire_type, &mut key, &mut entry, DecodeContext::default())?,
-            (2, wire_type) => merge_value(&mut value, &mut message(wire_type, &mut entry)?, depth + 1)?,
-            (tag, wire_type) => skip(tag, wire_type, &mut entry)?,
+            (2, wire_type) => merge_value(&mut value, &mut read_message(wire_type, &mut entry)?, depth + 1)?,
+            (tag, wire_type) => skip_unknown_field(tag, wire_type, &mut entry)?,
         }
     }
     fields.insert(key, value);
@@ -94,7 +94,7 @@ fn merge_entry(
 
 /// Decodes a value nested inside `depth - 1` others.
 fn merge_value(value: &mut Value, buffer: &mut Bytes, depth: usize) -> Result<(), DecodeError> {
-    if depth > MOST_VALUES {
+    if depth > MAX_VALUE_DEPTH {
         return Ok(());
     }
     while buffer.has_remaining() {
@@ -121,10 +121,10 @@ fn merge_value(value: &mut Value, buffer: &mut Bytes, depth: usize) -> Result<()
                 encoding::bool::merge(wire_type, &mut bool, buffer, context)?;
                 Kind::BoolValue(bool)
             }
-            5 => Kind::StructValue(object(message(wire_type, buffer)?, depth)?),
-            6 => Kind::ListValue(list(message(wire_type, buffer)?, depth)?),
+            5 => Kind::StructValue(decode_object(read_message(wire_type, buffer)?, depth)?),
+            6 => Kind::ListValue(decode_list(read_message(wire_type, buffer)?, depth)?),
             _ => {
-                skip(tag, wire_type, buffer)?;
+                skip_unknown_field(tag, wire_type, buffer)?;
                 continue;
             }
         });
@@ -132,7 +132,7 @@ fn merge_value(value: &mut Value, buffer: &mut Bytes, depth: usize) -> Result<()
     Ok(())
 }
 
-fn object(mut message: Bytes, depth: usize) -> Result<prost_types::Struct, DecodeError> {
+fn decode_object(mut message: Bytes, depth: usize) -> Result<prost_types::Struct, DecodeError> {
     let mut fields = BTreeMap::new();
     while message.has_remaining() {
         let (tag, wire_type) = encoding::decode_key(&mut message)?;
@@ -141,30 +141,30 @@ fn object(mut message: Bytes, depth: usize) -> Result<prost_types::Struct, Decod
     Ok(prost_types::Struct { fields })
 }
 
-fn list(mut buffer: Bytes, depth: usize) -> Result<ListValue, DecodeError> {
+fn decode_list(mut buffer: Bytes, depth: usize) -> Result<ListValue, DecodeError> {
     let mut values = Vec::new();
     while buffer.has_remaining() {
         match encoding::decode_key(&mut buffer)? {
             (1, wire_type) => {
                 let mut value = Value::default();
-                merge_value(&mut value, &mut message(wire_type, &mut buffer)?, depth + 1)?;
+                merge_value(&mut value, &mut read_message(wire_type, &mut buffer)?, depth + 1)?;
                 values.push(value);
             }
-            (tag, wire_type) => skip(tag, wire_type, &mut buffer)?,
+            (tag, wire_type) => skip_unknown_field(tag, wire_type, &mut buffer)?,
         }
     }
     Ok(ListValue { values })
 }
 
 /// Returns the bytes of an embedded message.
-fn message(wire_type: WireType, buffer: &mut impl Buf) -> Result<Bytes, DecodeError> {
+fn read_message(wire_type: WireType, buffer: &mut impl Buf) -> Result<Bytes, DecodeError> {
     let mut message = Bytes::new();
     encoding::bytes::merge(wire_type, &mut message, buffer, DecodeContext::default())?;
     Ok(message)
 }
 
 /// Skips an unknown field.
-fn skip(tag: u32, wire_type: WireType, buffer: &mut impl Buf) -> Result<(), DecodeError> {
+fn skip_unknown_field(tag: u32, wire_type: WireType, buffer: &mut impl Buf) -> Result<(), DecodeError> {
     encoding::skip_field(wire_type, tag, buffer, DecodeContext::default())
 }
 
@@ -185,7 +185,7 @@ mod tests {
         })
     }
 
-    fn levels(mut value: &Value) -> usize {
+    fn nesting_depth(mut value: &Value) -> usize {
         for level in 0.. {
             let inner = match &value.kind {
                 Some(Kind::ListValue(list)) => list.values.first(),
@@ -198,7 +198,7 @@ mod tests {
         0
     }
 
-    fn decoded(object: &Struct) -> Struct {
+    fn round_trip(object: &Struct) -> Struct {
         Struct::decode(object.encode_to_vec().as_slice()).expect("decodes")
     }
 
@@ -216,7 +216,7 @@ mod tests {
         let object = Struct { fields };
         let theirs = prost_types::Struct::from(object.clone());
         assert_eq!(object.encode_to_vec(), theirs.encode_to_vec());
-        assert_eq!(decoded(&object), object);
+        assert_eq!(round_trip(&object), object);
         assert!(Struct::decode(&object.encode_to_vec()[..20]).is_err(), "what is cut off is no object");
     }
 
@@ -231,9 +231,9 @@ mod tests {
     #[test]
     fn truncates_excessive_nesting() {
         let object = |levels| Struct { fields: [("p".to_owned(), nested(levels))].into() };
-        for deep in [40, MOST_VALUES - 1] {
-            assert_eq!(decoded(&object(deep)), object(deep), "{deep}");
+        for deep in [40, MAX_VALUE_DEPTH - 1] {
+            assert_eq!(round_trip(&object(deep)), object(deep), "{deep}");
         }
-        assert_eq!(levels(&decoded(&object(2_000)).fields["p"]), MOST_VALUES);
+        assert_eq!(nesting_depth(&round_trip(&object(2_000)).fields["p"]), MAX_VALUE_DEPTH);
     }
 }

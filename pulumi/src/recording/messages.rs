@@ -16,15 +16,15 @@ static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
 
 /// The target of a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct About {
+pub(super) struct CallTarget {
     /// The type of resource, or the function.
     pub token: Option<String>,
     /// The resource.
     pub urn: Option<String>,
 }
 
-impl About {
-    pub(super) fn of(request: &Json) -> Self {
+impl CallTarget {
+    pub(super) fn from_request(request: &Json) -> Self {
         let text = |name: &str| request[name].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
         let urn = text("urn");
         // The third part of a URN lists the parent types, then the resource type.

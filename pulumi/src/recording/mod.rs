@@ -4,18 +4,18 @@
 //! signatures.
 
 mod messages;
+mod metadata;
 mod player;
-mod records;
 mod secrets;
 
 use std::sync::Arc;
 
-use denobridge_core::recording::{Begun, Exchange, Recorder, Side};
+use denobridge_core::recording::{CallStart, Exchange, Recorder, Side};
 use serde_json::{Value as Json, json};
 use tonic::Status;
 
 use crate::package::LoadedPackage;
-use secrets::Concealing;
+use secrets::MessageRedactor;
 
 pub use player::Player;
 pub(crate) use secrets::SecretNames;
@@ -23,10 +23,10 @@ pub(crate) use secrets::SecretNames;
 /// An engine call that is being recorded.
 pub(crate) struct RecordedCall {
     recorder: Arc<Recorder>,
-    begun: Begun,
+    begun: CallStart,
     procedure: &'static str,
     request: Json,
-    about: messages::About,
+    about: messages::CallTarget,
 }
 
 impl RecordedCall {
@@ -39,10 +39,10 @@ impl RecordedCall {
         request: &impl prost::Message,
     ) -> Self {
         let (recorder, begun) = (Arc::clone(recorder), recorder.begin());
-        let request = messages::request_to_json(procedure, &request.encode_to_vec()).unwrap_or_else(unreadable);
-        let about = messages::About::of(&request);
+        let request = messages::request_to_json(procedure, &request.encode_to_vec()).unwrap_or_else(decode_error_json);
+        let about = messages::CallTarget::from_request(&request);
         let mut concealed = request.clone();
-        Concealing::new(recorder.placeholders(), packages, &about, procedure).message(&mut concealed);
+        MessageRedactor::new(recorder.placeholders(), packages, &about, procedure).redact_message(&mut concealed);
         recorder.placeholders().assign(about.urn.as_deref(), &concealed);
         Self { recorder, begun, procedure, request, about }
     }
@@ -51,15 +51,17 @@ impl RecordedCall {
     pub(crate) fn end(self, packages: &[Arc<LoadedPackage>], answer: Result<&impl prost::Message, &Status>) {
         let Self { recorder, begun, procedure, mut request, about } = self;
         let answer = match answer {
-            Ok(answer) => Ok(messages::response_to_json(procedure, &answer.encode_to_vec()).unwrap_or_else(unreadable)),
+            Ok(answer) => {
+                Ok(messages::response_to_json(procedure, &answer.encode_to_vec()).unwrap_or_else(decode_error_json))
+            }
             Err(status) => Err(messages::status_to_json(status)),
         };
-        let concealing = Concealing::new(recorder.placeholders(), packages, &about, procedure);
-        concealing.message(&mut request);
+        let concealing = MessageRedactor::new(recorder.placeholders(), packages, &about, procedure);
+        concealing.redact_message(&mut request);
         recorder.placeholders().mask_call(about.urn.as_deref(), &mut [&mut request]);
-        let concealing = concealing.of_answer();
+        let concealing = concealing.for_response();
         let conceal = |mut json: Json| {
-            concealing.message(&mut json);
+            concealing.redact_message(&mut json);
             json
         };
         let exchange = Exchange {
@@ -74,6 +76,6 @@ impl RecordedCall {
     }
 }
 
-fn unreadable(error: String) -> Json {
+fn decode_error_json(error: String) -> Json {
     json!({"$unreadable": error})
 }

@@ -12,7 +12,7 @@ use crate::instances::Instance;
 use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider as _;
 use crate::server::Options;
-use crate::service::{Service, Shared};
+use crate::service::{InstanceState, Service};
 
 /// A provider instance that receives recorded requests.
 pub struct Player(Instance);
@@ -23,7 +23,7 @@ impl Player {
     pub fn new(options: Options, source: Arc<dyn PackageSource>) -> Self {
         // There is no engine to send logs to.
         let options = Options { engine_address: Some(String::new()), ..options };
-        Self(Instance(Arc::new(Shared::new(Host::default(), options, source))))
+        Self(Instance(Arc::new(InstanceState::new(Host::default(), options, source))))
     }
 
     /// Replays a request and returns the response or error in recording format. Returns `None` for RPCs that only
@@ -33,27 +33,27 @@ impl Player {
     /// The request is not valid for the RPC, or the RPC cannot be replayed.
     pub async fn play(&self, procedure: &str, request: &Json) -> Result<Option<Result<Json, Json>>, String> {
         let bytes = messages::request_from_json(procedure, request)?;
-        macro_rules! ask {
+        macro_rules! call {
             ($method:ident) => {
-                answer(procedure, Service.$method(self.request(&bytes)?).await)?
+                encode_response(procedure, Service.$method(self.request(&bytes)?).await)?
             };
         }
         Ok(Some(match procedure {
-            "Parameterize" => ask!(parameterize),
-            "GetSchema" => ask!(get_schema),
-            "CheckConfig" => ask!(check_config),
-            "DiffConfig" => ask!(diff_config),
-            "Configure" => ask!(configure),
-            "Check" => ask!(check),
-            "Diff" => ask!(diff),
-            "Create" => ask!(create),
-            "Read" => ask!(read),
-            "Update" => ask!(update),
-            "Delete" => ask!(delete),
-            "Invoke" => ask!(invoke),
-            "Call" => ask!(call),
-            "GetMapping" => ask!(get_mapping),
-            "GetMappings" => ask!(get_mappings),
+            "Parameterize" => call!(parameterize),
+            "GetSchema" => call!(get_schema),
+            "CheckConfig" => call!(check_config),
+            "DiffConfig" => call!(diff_config),
+            "Configure" => call!(configure),
+            "Check" => call!(check),
+            "Diff" => call!(diff),
+            "Create" => call!(create),
+            "Read" => call!(read),
+            "Update" => call!(update),
+            "Delete" => call!(delete),
+            "Invoke" => call!(invoke),
+            "Call" => call!(call),
+            "GetMapping" => call!(get_mapping),
+            "GetMappings" => call!(get_mappings),
             "Handshake" | "Attach" | "Cancel" | "GetPluginInfo" => return Ok(None),
             _ => return Err(format!("replaying {procedure} is not supported")),
         }))
@@ -66,7 +66,10 @@ impl Player {
     }
 }
 
-fn answer(procedure: &str, answer: Result<Response<impl Message>, Status>) -> Result<Result<Json, Json>, String> {
+fn encode_response(
+    procedure: &str,
+    answer: Result<Response<impl Message>, Status>,
+) -> Result<Result<Json, Json>, String> {
     Ok(match answer {
         Ok(response) => Ok(messages::response_to_json(procedure, &response.into_inner().encode_to_vec())?),
         Err(status) => Err(messages::status_to_json(&status)),

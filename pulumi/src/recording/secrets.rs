@@ -7,8 +7,8 @@ use std::sync::Arc;
 use denobridge_core::recording::Placeholders;
 use serde_json::Value as Json;
 
-use super::messages::About;
-use super::records::Records;
+use super::messages::CallTarget;
+use super::metadata::MetadataRedactor;
 use crate::package::LoadedPackage;
 use crate::property_value::wire::{SIGNATURE_KEY, is_secret_signature, is_unknown};
 
@@ -16,7 +16,7 @@ use crate::property_value::wire::{SIGNATURE_KEY, is_secret_signature, is_unknown
 const DETAILED_DIFF: &str = "detailedDiff";
 
 /// Replaces the secrets of one call.
-pub(super) struct Concealing<'a> {
+pub(super) struct MessageRedactor<'a> {
     placeholders: &'a Placeholders,
     /// Properties that are secret wherever they are.
     names: BTreeSet<String>,
@@ -24,11 +24,11 @@ pub(super) struct Concealing<'a> {
     is_answer: bool,
 }
 
-impl<'a> Concealing<'a> {
+impl<'a> MessageRedactor<'a> {
     pub(super) fn new(
         placeholders: &'a Placeholders,
         packages: &[Arc<LoadedPackage>],
-        about: &About,
+        about: &CallTarget,
         procedure: &str,
     ) -> Self {
         let mut names = BTreeSet::new();
@@ -45,38 +45,38 @@ impl<'a> Concealing<'a> {
     }
 
     /// Switches to redacting the response, after the request is recorded.
-    pub(super) fn of_answer(self) -> Self {
+    pub(super) fn for_response(self) -> Self {
         Self { is_answer: true, ..self }
     }
 
     /// Redacts a request, response or error. Message fields and diff entries are not property values, even if the names
     /// match.
-    pub(super) fn message(&self, json: &mut Json) {
+    pub(super) fn redact_message(&self, json: &mut Json) {
         match json {
             Json::Object(fields) => {
                 let fields = fields.iter_mut().filter(|(name, _)| *name != DETAILED_DIFF);
-                fields.for_each(|(_, field)| self.part(field));
+                fields.for_each(|(_, field)| self.redact_value(field));
             }
-            other => self.part(other),
+            other => self.redact_value(other),
         }
     }
 
-    fn part(&self, json: &mut Json) {
+    fn redact_value(&self, json: &mut Json) {
         match json {
-            Json::Array(items) => items.iter_mut().for_each(|item| self.part(item)),
+            Json::Array(items) => items.iter_mut().for_each(|item| self.redact_value(item)),
             Json::Object(members) if is_secret_signature(members) => {
                 if let Some(secret) = members.get_mut("value") {
-                    self.secret(secret);
+                    self.redact_secret(secret);
                 }
             }
             Json::Object(members) => {
-                let records = self.records();
+                let records = self.metadata_redactor();
                 members.retain(|name, member| {
                     // Configuration keys can have a package prefix.
                     match name.rsplit(':').next() {
-                        Some(name) if self.names.contains(name) => self.secret(member),
-                        _ if name.starts_with("__") => return records.conceal(member),
-                        _ => self.part(member),
+                        Some(name) if self.names.contains(name) => self.redact_secret(member),
+                        _ if name.starts_with("__") => return records.redact(member),
+                        _ => self.redact_value(member),
                     }
                     true
                 });
@@ -85,24 +85,24 @@ impl<'a> Concealing<'a> {
         }
     }
 
-    fn records(&self) -> Records<'_> {
-        Records { placeholders: self.placeholders, is_answer: self.is_answer }
+    fn metadata_redactor(&self) -> MetadataRedactor<'_> {
+        MetadataRedactor { placeholders: self.placeholders, is_answer: self.is_answer }
     }
 
-    fn secret(&self, json: &mut Json) {
+    fn redact_secret(&self, json: &mut Json) {
         match json {
             Json::String(text) if is_unknown(text) => {}
-            Json::Array(items) => items.iter_mut().for_each(|item| self.secret(item)),
+            Json::Array(items) => items.iter_mut().for_each(|item| self.redact_secret(item)),
             Json::Object(members) if members.contains_key(SIGNATURE_KEY) => {
                 // Also redact an asset's hash, which could identify its content.
                 for name in ["value", "text", "hash", "assets"] {
                     if let Some(member) = members.get_mut(name) {
-                        self.secret(member);
+                        self.redact_secret(member);
                     }
                 }
             }
-            Json::Object(members) => members.values_mut().for_each(|member| self.secret(member)),
-            other => self.records().replace(other),
+            Json::Object(members) => members.values_mut().for_each(|member| self.redact_secret(member)),
+            other => self.metadata_redactor().replace(other),
         }
     }
 }
@@ -118,18 +118,19 @@ pub(crate) struct SecretNames {
 }
 
 impl SecretNames {
-    pub(crate) fn of(schema: &Json) -> Self {
+    pub(crate) fn from_schema(schema: &Json) -> Self {
         let mut found = Self::default();
         collect(&schema["provider"], &mut found.configuration);
         collect(&schema["config"], &mut found.configuration);
-        for (token, described) in ["resources", "functions"].into_iter().flat_map(|kind| members(&schema[kind])) {
+        for (token, described) in ["resources", "functions"].into_iter().flat_map(|kind| object_entries(&schema[kind]))
+        {
             let mut names = BTreeSet::new();
             collect(described, &mut names);
             if !names.is_empty() {
                 found.by_token.entry(token.clone()).or_default().append(&mut names);
             }
         }
-        members(&schema["types"]).for_each(|(_, described)| collect(described, &mut found.of_types));
+        object_entries(&schema["types"]).for_each(|(_, described)| collect(described, &mut found.of_types));
         found
     }
 }
@@ -143,14 +144,14 @@ fn collect(described: &Json, names: &mut BTreeSet<String>) {
         &described["inputs"]["properties"],
         &described["outputs"]["properties"],
     ];
-    for (name, property) in lists.into_iter().flat_map(members) {
+    for (name, property) in lists.into_iter().flat_map(object_entries) {
         if property["secret"] == true {
             names.insert(name.clone());
         }
     }
 }
 
-fn members(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
+fn object_entries(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
     object.as_object().into_iter().flatten()
 }
 
@@ -166,7 +167,7 @@ mod tests {
     fn finds_secrets_by_wrapper_and_name() {
         let placeholders = Placeholders::default();
         let names = ["token".to_owned()].into_iter().collect();
-        let concealing = Concealing { placeholders: &placeholders, names, is_answer: false };
+        let concealing = MessageRedactor { placeholders: &placeholders, names, is_answer: false };
         let unknown = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
         let mut message = json!({
             "news": {
@@ -177,7 +178,7 @@ mod tests {
             },
             "variables": {"p:config:token": "canary"},
         });
-        concealing.message(&mut message);
+        concealing.redact_message(&mut message);
         let expected = json!({
             "news": {
                 "a": {
@@ -213,7 +214,7 @@ mod tests {
             .into(),
             of_types: names(&["inner"]),
         };
-        assert_eq!(SecretNames::of(&schema), expected);
+        assert_eq!(SecretNames::from_schema(&schema), expected);
     }
 
     /// Diff entries and message fields are not redacted, even if a secret property has the same name.
@@ -221,10 +222,10 @@ mod tests {
     fn does_not_redact_message_fields() {
         let placeholders = Placeholders::default();
         let names = ["password".to_owned(), "name".to_owned()].into_iter().collect();
-        let concealing = Concealing { placeholders: &placeholders, names, is_answer: true };
+        let concealing = MessageRedactor { placeholders: &placeholders, names, is_answer: true };
         let diff = json!({"password": {"kind": "UPDATE", "inputDiff": true}});
         let mut answer = json!({"name": "visible", "detailedDiff": diff, "properties": {"name": "canary"}});
-        concealing.message(&mut answer);
+        concealing.redact_message(&mut answer);
         let properties = json!({"name": "denobridge-secret-1"});
         assert_eq!(answer, json!({"name": "visible", "detailedDiff": diff, "properties": properties}));
     }
@@ -236,7 +237,7 @@ mod tests {
         placeholders.text("hunter2");
         placeholders.replace(&mut json!(12));
         placeholders.mask(&mut json!({"mode": "visible", "note": "for hunter2"}), &[]);
-        let concealing = Concealing { placeholders: &placeholders, names: BTreeSet::new(), is_answer: true };
+        let concealing = MessageRedactor { placeholders: &placeholders, names: BTreeSet::new(), is_answer: true };
         let record = "{\"hidden\":\"hunter2\",\"mode\":\"visible\",\"version\":1}";
         let mut answer = json!({"properties": {
             "props": {SIGNATURE_KEY: SECRET, "value": {
@@ -245,7 +246,7 @@ mod tests {
             }},
             "__meta": {SIGNATURE_KEY: SECRET, "value": record},
         }});
-        concealing.message(&mut answer);
+        concealing.redact_message(&mut answer);
         let hidden = json!({"$hidden": true});
         let expected = json!({"properties": {
             "props": {SIGNATURE_KEY: SECRET, "value": {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use denobridge_sdk_gen::{catalog_mapped_provider, catalog_mapping};
 
-use super::Shared;
+use super::InstanceState;
 use crate::conventions::Conventions;
 use crate::errors::Failure;
 use crate::package::LoadedPackage;
@@ -13,18 +13,18 @@ use crate::proto::pulumirpc::{GetMappingRequest, GetMappingResponse, GetMappings
 /// The mapping keys that Terraform converters use.
 const KEYS: [&str; 2] = ["terraform", "tf"];
 
-pub(super) fn list(shared: &Shared, request: &GetMappingsRequest) -> Result<GetMappingsResponse, Failure> {
-    let package = foreign(shared, "GetMappings")?;
-    let known = KEYS.contains(&request.key.as_str()).then(|| provider_of(&package));
+pub(super) fn list(shared: &InstanceState, request: &GetMappingsRequest) -> Result<GetMappingsResponse, Failure> {
+    let package = bridged_package(shared, "GetMappings")?;
+    let known = KEYS.contains(&request.key.as_str()).then(|| provider_name(&package));
     Ok(GetMappingsResponse { providers: known.into_iter().collect() })
 }
 
-pub(super) fn get(shared: &Shared, request: &GetMappingRequest) -> Result<GetMappingResponse, Failure> {
-    let package = foreign(shared, "GetMapping")?;
+pub(super) fn get(shared: &InstanceState, request: &GetMappingRequest) -> Result<GetMappingResponse, Failure> {
+    let package = bridged_package(shared, "GetMapping")?;
     if !KEYS.contains(&request.key.as_str()) {
         return Ok(GetMappingResponse::default());
     }
-    let provider = provider_of(&package);
+    let provider = provider_name(&package);
     if !request.provider.is_empty() && request.provider != provider {
         let wanted = &request.provider;
         return Err(Failure::InvalidRequest(format!(
@@ -32,18 +32,18 @@ pub(super) fn get(shared: &Shared, request: &GetMappingRequest) -> Result<GetMap
         )));
     }
     let mapping = catalog_mapping(&package.schema, &package.served.package.names, &package.served.version);
-    let mapping = mapping.map_err(|error| package.served.failed_to("generate the mapping", error))?;
+    let mapping = mapping.map_err(|error| package.served.action_error("generate the mapping", error))?;
     Ok(GetMappingResponse { provider, data: mapping.to_string().into_bytes() })
 }
 
 /// Returns the package if it is bridged. Script packages are not conversion targets.
-fn foreign(shared: &Shared, procedure: &'static str) -> Result<Arc<LoadedPackage>, Failure> {
+fn bridged_package(shared: &InstanceState, procedure: &'static str) -> Result<Arc<LoadedPackage>, Failure> {
     match shared.packages.parameterized() {
         Some(package) if package.served.conventions == Conventions::GoBridge => Ok(package),
         _ => Err(Failure::Unimplemented(procedure)),
     }
 }
 
-fn provider_of(package: &LoadedPackage) -> String {
+fn provider_name(package: &LoadedPackage) -> String {
     catalog_mapped_provider(&package.schema, &package.served.package.names)
 }

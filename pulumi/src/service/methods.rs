@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use denobridge_core::well_known::PROVIDER_PREFIX;
 use tokio_util::sync::CancellationToken;
 
-use super::Shared;
+use super::InstanceState;
 use crate::conventions::Conventions;
 use crate::errors::Failure;
 use crate::package::LoadedPackage;
@@ -15,13 +15,13 @@ use crate::proto::pulumirpc::{CallRequest, CallResponse};
 use crate::translate::outputs;
 
 pub(super) async fn call(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: CallRequest,
 ) -> Result<CallResponse, Failure> {
     let owner = request.tok.strip_prefix(PROVIDER_PREFIX).and_then(|rest| rest.strip_suffix("/terraformConfig"));
     let Some(package) = owner else { return Err(Failure::Unimplemented("Call")) };
-    let package = shared.packages.named(&shared.general_call(token), Some(package)).await?;
+    let package = shared.packages.get(&shared.general_call(token), Some(package)).await?;
     if package.served.conventions != Conventions::GoBridge {
         return Err(Failure::Unimplemented("Call"));
     }

@@ -27,10 +27,10 @@ use tonic::{Request, Response, Status};
 
 use crate::deployment::{Deployment, Host};
 use crate::engine::EngineLog;
-use crate::errors::{Failure, in_seconds};
+use crate::errors::{Failure, format_seconds};
 use crate::instances::Instance;
 use crate::lease::Leases;
-use crate::lifecycle::{Limits, Surroundings};
+use crate::lifecycle::{OperationContext, Timeouts};
 use crate::package::{PackageSource, Parameter};
 use crate::proto::pulumirpc::parameterize_request::Parameters;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider;
@@ -41,10 +41,10 @@ use crate::server::Options;
 use packages::Packages;
 
 /// How long Cancel waits for logs to flush. The engine allows five seconds for Cancel.
-const FLUSH_LIMIT: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// State shared by all requests to one provider instance.
-pub(crate) struct Shared {
+pub(crate) struct InstanceState {
     options: Options,
     packages: Packages,
     engine: EngineLog,
@@ -57,7 +57,7 @@ pub(crate) struct Shared {
     is_configured: AtomicBool,
 }
 
-impl Shared {
+impl InstanceState {
     pub(crate) fn new(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Self {
         let engine = EngineLog::new(options.engine_address.clone());
         let packages = Packages::new(source, options.recorder.is_some());
@@ -76,11 +76,11 @@ impl Shared {
     }
 
     /// Cancels requests and stops providers. Closes ephemeral resources once no request can need them. If that outlasts
-    /// the engine's timeout, [`Shared::shut_down`] or [`Shared::end`] closes them.
+    /// the engine's timeout, [`InstanceState::shut_down`] or [`InstanceState::end`] closes them.
     pub(crate) async fn cancel(&self) {
         self.stop().await;
-        let limit = self.options.shutdown_limit.saturating_sub(FLUSH_LIMIT);
-        if self.nothing_runs_within(limit).await {
+        let limit = self.options.shutdown_limit.saturating_sub(FLUSH_TIMEOUT);
+        if self.wait_until_idle(limit).await {
             self.close_leases().await;
         }
     }
@@ -101,7 +101,7 @@ impl Shared {
     }
 
     /// Returns whether all requests finish within the timeout.
-    async fn nothing_runs_within(&self, limit: Duration) -> bool {
+    async fn wait_until_idle(&self, limit: Duration) -> bool {
         // Closing the tracker only enables waiting; new tasks can still start.
         self.tasks.close();
         tokio::time::timeout(limit, self.tasks.wait()).await.is_ok()
@@ -114,9 +114,9 @@ impl Shared {
     }
 
     async fn close_leases(&self) {
-        let limit = self.options.shutdown_limit.saturating_sub(FLUSH_LIMIT);
+        let limit = self.options.shutdown_limit.saturating_sub(FLUSH_TIMEOUT);
         for name in self.leases.close(limit).await {
-            let limit = in_seconds(limit);
+            let limit = format_seconds(limit);
             let line = format!("{name}: timed out after {limit} while closing the ephemeral resource; it remains open");
             self.engine.line(LogSeverity::Warning, "", line);
         }
@@ -127,9 +127,9 @@ impl Shared {
         let ended = async {
             self.stop().await;
             // Reserve half of the time for closing ephemeral resources.
-            self.nothing_runs_within(self.options.shutdown_limit / 2).await;
+            self.wait_until_idle(self.options.shutdown_limit / 2).await;
             self.close_leases().await;
-            self.wind_up().await;
+            self.drain().await;
         };
         // Calls that time out end with the process.
         let _ = tokio::time::timeout(self.options.shutdown_limit, ended).await;
@@ -139,16 +139,16 @@ impl Shared {
     /// it.
     pub(crate) async fn end(&self) {
         self.cancel_calls();
-        self.wind_up().await;
+        self.drain().await;
     }
 
     /// Waits for running requests and closes ephemeral resources.
-    async fn wind_up(&self) {
+    async fn drain(&self) {
         self.tasks.close();
         self.tasks.wait().await;
         // Include resources that were still opening.
         self.close_leases().await;
-        self.engine.flush(FLUSH_LIMIT).await;
+        self.engine.flush(FLUSH_TIMEOUT).await;
     }
 
     /// The engine always configures a provider first. However, it can reconnect to a manually started plugin after a
@@ -170,16 +170,16 @@ impl Shared {
         self.running.lock().child_token()
     }
 
-    fn surroundings(&self, cancellation: CancellationToken, timeout: f64) -> Surroundings {
+    fn operation_context(&self, cancellation: CancellationToken, timeout: f64) -> OperationContext {
         // Zero and invalid durations mean no timeout.
         let timeout = Some(timeout).filter(|seconds| *seconds > 0.0);
         let timeout = timeout.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-        Surroundings {
+        OperationContext {
             engine: self.engine.clone(),
             cancellation,
             interrupt: self.child_token(),
             deployment: Arc::clone(&self.deployment),
-            limits: Limits { timeout, grace: self.options.stop_grace },
+            limits: Timeouts { timeout, grace: self.options.stop_grace },
         }
     }
 }
@@ -194,7 +194,7 @@ impl Service {
         &self,
         procedure: &'static str,
         request: Request<Q>,
-        work: impl FnOnce(Arc<Shared>, CancellationToken, Q) -> F,
+        work: impl FnOnce(Arc<InstanceState>, CancellationToken, Q) -> F,
     ) -> Result<Response<T>, Status>
     where
         Q: prost::Message,
@@ -223,13 +223,13 @@ impl Service {
 }
 
 /// The instance that a request is for.
-fn instance<Q>(request: &Request<Q>) -> Result<Arc<Shared>, Status> {
+fn instance<Q>(request: &Request<Q>) -> Result<Arc<InstanceState>, Status> {
     let instance = request.extensions().get::<Instance>().map(|instance| Arc::clone(&instance.0));
     instance.ok_or_else(|| Failure::Bridge("the request is not associated with a connection".to_owned()).into())
 }
 
 /// Returns an immediate response, and records it if recording is enabled.
-fn noted<T: prost::Message>(
+fn respond_and_record<T: prost::Message>(
     procedure: &'static str,
     request: &Request<impl prost::Message>,
     answer: T,
@@ -257,12 +257,12 @@ impl ResourceProvider for Service {
             supports_autonaming_configuration: true,
             ..ProviderHandshakeResponse::default()
         };
-        noted("Handshake", &request, response)
+        respond_and_record("Handshake", &request, response)
     }
 
     async fn attach(&self, request: Request<PluginAttach>) -> Result<Response<()>, Status> {
         instance(&request)?.engine.set_address(&request.get_ref().address);
-        noted("Attach", &request, ())
+        respond_and_record("Attach", &request, ())
     }
 
     async fn get_plugin_info(&self, request: Request<()>) -> Result<Response<PluginInfo>, Status> {
@@ -271,7 +271,7 @@ impl ResourceProvider for Service {
         let package = instance.packages.parameterized();
         let version =
             package.map_or_else(|| instance.options.plugin_version.clone(), |package| package.served.version.clone());
-        noted("GetPluginInfo", &request, PluginInfo { version })
+        respond_and_record("GetPluginInfo", &request, PluginInfo { version })
     }
 
     async fn parameterize(
@@ -297,7 +297,7 @@ impl ResourceProvider for Service {
         self.run("GetSchema", request, |shared, token, request| async move {
             let name = request.subpackage_name;
             let call = shared.general_call(token);
-            let package = shared.packages.named(&call, Some(name.as_str()).filter(|name| !name.is_empty())).await?;
+            let package = shared.packages.get(&call, Some(name.as_str()).filter(|name| !name.is_empty())).await?;
             Ok(GetSchemaResponse { schema: package.served.schema_text()? })
         })
         .await
@@ -348,8 +348,8 @@ impl ResourceProvider for Service {
         let shared = instance(&request)?;
         shared.cancel().await;
         shared.engine.forget_warnings();
-        shared.engine.flush(FLUSH_LIMIT).await;
-        noted("Cancel", &request, ())
+        shared.engine.flush(FLUSH_TIMEOUT).await;
+        respond_and_record("Cancel", &request, ())
     }
 
     async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
@@ -378,7 +378,7 @@ impl ResourceProvider for Service {
     }
 }
 
-impl Shared {
+impl InstanceState {
     /// A call context that is not tied to a resource.
     fn general_call(&self, cancellation: CancellationToken) -> Call {
         let log = self.engine.about("");

@@ -51,17 +51,17 @@ impl Packages {
     }
 
     /// Returns the named package, or the base package if no name is given.
-    pub(crate) async fn named(&self, call: &Call, name: Option<&str>) -> Result<Arc<LoadedPackage>, Failure> {
+    pub(crate) async fn get(&self, call: &Call, name: Option<&str>) -> Result<Arc<LoadedPackage>, Failure> {
         if let Some(name) = name
             && let Some((_, package)) = self.lock().by_name.get(name)
         {
             return Ok(Arc::clone(package));
         }
-        let own = self.own(call).await?;
+        let own = self.base_package(call).await?;
         match name {
             Some(name) if name != own.served.name => Err(Failure::InvalidRequest(format!(
                 "package {name} is not loaded in this plugin process (available: {})",
-                self.names(&own.served.name)
+                self.format_names(&own.served.name)
             ))),
             _ => Ok(own),
         }
@@ -78,7 +78,7 @@ impl Packages {
     pub(crate) async fn latest(&self, call: &Call) -> Result<Arc<LoadedPackage>, Failure> {
         match self.parameterized() {
             Some(package) => Ok(package),
-            None => self.own(call).await,
+            None => self.base_package(call).await,
         }
     }
 
@@ -89,7 +89,7 @@ impl Packages {
         packages.chain(self.own.get()).cloned().collect()
     }
 
-    async fn own(&self, call: &Call) -> Result<Arc<LoadedPackage>, Failure> {
+    async fn base_package(&self, call: &Call) -> Result<Arc<LoadedPackage>, Failure> {
         self.own.get_or_try_init(|| self.load(call, Parameter::None)).await.cloned()
     }
 
@@ -100,7 +100,7 @@ impl Packages {
         Ok(Arc::new(package))
     }
 
-    fn names(&self, own: &str) -> String {
+    fn format_names(&self, own: &str) -> String {
         let parameterized = self.lock();
         let names = parameterized.by_name.keys().map(String::as_str);
         names.chain([own]).collect::<Vec<_>>().join(", ")

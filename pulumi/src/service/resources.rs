@@ -6,38 +6,42 @@ use denobridge_core::call::PulumiMethod;
 use denobridge_sdk_gen::PropertyPath;
 use tokio_util::sync::CancellationToken;
 
-use super::Shared;
+use super::InstanceState;
 use crate::errors::Failure;
-use crate::lifecycle::{Edit, Naming};
+use crate::lifecycle::{AutonamingOptions, Edit};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, CreateRequest, CreateResponse, DeleteRequest, DiffRequest, DiffResponse, ReadRequest,
     ReadResponse, UpdateRequest, UpdateResponse,
 };
 
-fn paths(texts: &[String]) -> Result<Vec<PropertyPath>, Failure> {
+fn parse_paths(texts: &[String]) -> Result<Vec<PropertyPath>, Failure> {
     let path = |text: &String| text.parse().map_err(|error| Failure::InvalidRequest(format!("ignoreChanges: {error}")));
     texts.iter().map(path).collect()
 }
 
 pub(super) async fn check(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: CheckRequest,
 ) -> Result<CheckResponse, Failure> {
     let operation = shared.operation(PulumiMethod::Check, token, &request, 0.0).await?;
-    let naming = Naming::new(&request, wire::decode(request.olds.clone())?, wire::decode(request.old_outputs.clone())?);
+    let naming = AutonamingOptions::new(
+        &request,
+        wire::decode(request.olds.clone())?,
+        wire::decode(request.old_outputs.clone())?,
+    );
     let (inputs, failures) = operation.check(wire::decode(request.news)?, &naming).await?;
     Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
 }
 
 pub(super) async fn diff(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: DiffRequest,
 ) -> Result<DiffResponse, Failure> {
     let operation = shared.operation(PulumiMethod::Diff, token, &request, 0.0).await?.preview(true);
-    let ignored = operation.current_paths(&paths(&request.ignore_changes)?);
+    let ignored = operation.current_paths(&parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
     let old_inputs = operation.with_current_names(wire::decode(request.old_inputs)?);
     let inputs = operation.with_current_names(wire::decode(request.news)?);
@@ -45,7 +49,7 @@ pub(super) async fn diff(
 }
 
 pub(super) async fn create(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: CreateRequest,
 ) -> Result<CreateResponse, Failure> {
@@ -60,13 +64,13 @@ pub(super) async fn create(
 }
 
 pub(super) async fn update(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: UpdateRequest,
 ) -> Result<UpdateResponse, Failure> {
     let operation =
         shared.operation(PulumiMethod::Update, token, &request, request.timeout).await?.preview(request.preview);
-    let ignored = operation.current_paths(&paths(&request.ignore_changes)?);
+    let ignored = operation.current_paths(&parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
     let old_inputs = operation.with_current_names(wire::decode(request.old_inputs)?);
     let inputs = operation.with_current_names(wire::decode(request.news)?);
@@ -77,7 +81,7 @@ pub(super) async fn update(
 }
 
 pub(super) async fn read(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: ReadRequest,
 ) -> Result<ReadResponse, Failure> {
@@ -96,7 +100,7 @@ pub(super) async fn read(
 }
 
 pub(super) async fn delete(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: DeleteRequest,
 ) -> Result<(), Failure> {

@@ -6,8 +6,8 @@ use std::sync::atomic::Ordering;
 use denobridge_core::call::PulumiMethod;
 use tokio_util::sync::CancellationToken;
 
-use super::Shared;
-use super::subjects::About as _;
+use super::InstanceState;
+use super::subjects::HasSubject as _;
 use crate::errors::Failure;
 use crate::lifecycle::{diff_config, mark_changed_settings};
 use crate::property_value::wire;
@@ -16,7 +16,7 @@ use crate::proto::pulumirpc::{
 };
 
 pub(super) async fn check(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: CheckRequest,
 ) -> Result<CheckResponse, Failure> {
@@ -26,7 +26,7 @@ pub(super) async fn check(
 }
 
 pub(super) async fn diff(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     _: CancellationToken,
     request: DiffRequest,
 ) -> Result<DiffResponse, Failure> {
@@ -37,7 +37,7 @@ pub(super) async fn diff(
 }
 
 pub(super) async fn configure(
-    shared: Arc<Shared>,
+    shared: Arc<InstanceState>,
     token: CancellationToken,
     request: ConfigureRequest,
 ) -> Result<ConfigureResponse, Failure> {

@@ -3,20 +3,20 @@
 use denobridge_core::call::PulumiMethod;
 use tokio_util::sync::CancellationToken;
 
-use super::Shared;
+use super::InstanceState;
 use crate::errors::Failure;
 use crate::lifecycle::{EngineRequest, Subject};
 use crate::proto::pulumirpc::*;
 
 /// A request about a resource or a provider.
-pub(super) trait About {
+pub(super) trait HasSubject {
     fn subject(&self) -> Subject;
 }
 
-macro_rules! about {
+macro_rules! impl_subject {
     ($($request:ident)*) => {
         $(
-            impl About for $request {
+            impl HasSubject for $request {
                 fn subject(&self) -> Subject {
                     Subject::new(self.urn.clone(), self.name.clone(), self.r#type.clone())
                 }
@@ -25,22 +25,22 @@ macro_rules! about {
     };
 }
 
-about! { CheckRequest DiffRequest CreateRequest ReadRequest UpdateRequest DeleteRequest }
+impl_subject! { CheckRequest DiffRequest CreateRequest ReadRequest UpdateRequest DeleteRequest }
 
-impl About for ConfigureRequest {
+impl HasSubject for ConfigureRequest {
     fn subject(&self) -> Subject {
         let text = |field: &Option<String>| field.clone().unwrap_or_default();
         Subject::new(text(&self.urn), text(&self.name), text(&self.r#type))
     }
 }
 
-impl Shared {
+impl InstanceState {
     /// Builds the request context. `timeout` is in seconds, and 0 means no timeout.
     pub(super) async fn operation(
         &self,
         method: PulumiMethod,
         token: CancellationToken,
-        request: &impl About,
+        request: &impl HasSubject,
         timeout: f64,
     ) -> Result<EngineRequest, Failure> {
         let subject = request.subject();
@@ -48,13 +48,13 @@ impl Shared {
         // Older engines do not identify the provider in Configure.
         let package = match subject.package() {
             "" => self.packages.latest(&call).await?,
-            name => self.packages.named(&call, Some(name)).await?,
+            name => self.packages.get(&call, Some(name)).await?,
         };
-        let surroundings = self.surroundings(token, timeout);
+        let surroundings = self.operation_context(token, timeout);
         if subject.is_provider() {
-            return Ok(EngineRequest::on_provider(method, package, subject, surroundings));
+            return Ok(EngineRequest::for_provider(method, package, subject, surroundings));
         }
         self.require_configured()?;
-        EngineRequest::on_resource(method, package, subject, surroundings)
+        EngineRequest::for_resource(method, package, subject, surroundings)
     }
 }

@@ -20,10 +20,16 @@ use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json};
 use thiserror::Error;
 
-pub(crate) use self::status::{Attempted, Status};
+pub(crate) use self::status::{AttemptedChanges, Status};
 use crate::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::{TranslateError, outputs};
+
+// Released names.
+#[doc(hidden)]
+pub use self::{
+    DecodedState as Stored, EncodedState as Written, StateMetadata as Kept, StoredIdentity as KeptIdentity,
+};
 
 /// The output that holds the schema version, private data and format-specific fields as a JSON string. The engine hides
 /// names with two leading underscores.
@@ -31,7 +37,7 @@ pub const META: &str = "__meta";
 
 /// Metadata stored with a resource's state.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Kept {
+pub struct StateMetadata {
     /// Version of the schema that the state was written with.
     pub schema_version: i64,
     /// The provider's private data.
@@ -39,12 +45,12 @@ pub struct Kept {
     /// The private data may reveal a secret that is not in the state itself.
     pub private_is_secret: bool,
     /// The resource identity, if any. Identities never contain secrets.
-    pub identity: Option<KeptIdentity>,
+    pub identity: Option<StoredIdentity>,
 }
 
 /// A stored resource identity.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct KeptIdentity {
+pub struct StoredIdentity {
     /// The identity schema version at the time of writing.
     pub schema_version: i64,
     /// The identity, keyed by Terraform names.
@@ -82,20 +88,20 @@ pub enum StateError {
 
 /// A decoded stored state.
 #[derive(Clone, Debug)]
-pub struct Stored {
+pub struct DecodedState {
     /// The Terraform state JSON, in the schema version that wrote it.
     pub raw: Bytes,
     /// A best-effort conversion of the outputs using the current schema, including secret marks.
     pub value: Value,
     /// The stored metadata.
-    pub kept: Kept,
+    pub kept: StateMetadata,
     /// Outputs that the current schema cannot read, which only matter if the schema has not changed since.
     pub problems: Vec<TranslateError>,
 }
 
 /// An encoded state.
 #[derive(Clone, Debug)]
-pub struct Written {
+pub struct EncodedState {
     /// Outputs and records.
     pub outputs: PropertyMap,
     /// Outputs omitted because they exceed [`wire::MAX_NESTING`] levels.
@@ -104,7 +110,7 @@ pub struct Written {
 
 /// Writes a state.
 #[must_use]
-pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, kept: &Kept) -> Written {
+pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, kept: &StateMetadata) -> EncodedState {
     let mut outputs = outputs::for_programs(outputs::root(value, names));
     let mut left_out = Vec::new();
     outputs.retain(|name, property| {
@@ -115,18 +121,18 @@ pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, kept:
         fits
     });
     let records = match conventions {
-        Conventions::Own => own::records(value, &outputs, names, kept),
-        Conventions::GoBridge => go_bridge::records(value, &outputs, names, kept),
+        Conventions::Own => own::build_records(value, &outputs, names, kept),
+        Conventions::GoBridge => go_bridge::build_records(value, &outputs, names, kept),
     };
     outputs.extend(records);
-    Written { outputs, left_out }
+    EncodedState { outputs, left_out }
 }
 
 /// Preserves the stored order of sets whose elements are unchanged, so that a refresh shows no spurious diff.
 pub fn keep_order(conventions: Conventions, outputs: &mut PropertyMap, stored: &PropertyMap, names: &ObjectNames) {
     // The native format always uses canonical order, and its records depend on that.
     if conventions == Conventions::GoBridge {
-        go_bridge::order::keep(outputs, stored, names);
+        go_bridge::order::preserve_set_order(outputs, stored, names);
     }
 }
 
@@ -134,7 +140,11 @@ pub fn keep_order(conventions: Conventions, outputs: &mut PropertyMap, stored: &
 ///
 /// # Errors
 /// See [`StateError`].
-pub fn read(conventions: Conventions, properties: &PropertyMap, names: &ObjectNames) -> Result<Stored, StateError> {
+pub fn read(
+    conventions: Conventions,
+    properties: &PropertyMap,
+    names: &ObjectNames,
+) -> Result<DecodedState, StateError> {
     match conventions {
         Conventions::Own => own::read(properties, names),
         Conventions::GoBridge => go_bridge::read(properties, names),
@@ -148,7 +158,7 @@ pub fn is_ours(properties: &PropertyMap) -> bool {
 }
 
 /// Parses a record's JSON string. Returns `None` if the record is absent.
-fn record(properties: &PropertyMap, name: &str) -> Result<Option<Map<String, Json>>, StateError> {
+fn parse_record(properties: &PropertyMap, name: &str) -> Result<Option<Map<String, Json>>, StateError> {
     match properties.get(name).map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => Ok(None),
         Some(PropertyValue::String(text)) => match denobridge_core::cty::json::parse(text.as_bytes()) {

@@ -9,7 +9,7 @@ use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::{TranslateError, inputs};
 
 /// Encodes a state that matches the current schema.
-pub(super) fn of_value(value: &Value, names: &ObjectNames) -> Result<Map<String, Json>, json::JsonError> {
+pub(super) fn from_value(value: &Value, names: &ObjectNames) -> Result<Map<String, Json>, json::JsonError> {
     let attributes = names.fields().map(|field| {
         let json = match value.attribute(&field.terraform) {
             Some(value) => json::to_json(value, &field.ty)?,
@@ -22,23 +22,23 @@ pub(super) fn of_value(value: &Value, names: &ObjectNames) -> Result<Map<String,
 
 /// Encodes a state read from outputs. Properties from an older schema are included under their inferred Terraform
 /// names, so that the provider can migrate them.
-pub(super) fn of_outputs(
+pub(super) fn from_outputs(
     value: &Value,
     outputs: &PropertyMap,
     names: &ObjectNames,
     problems: &[TranslateError],
 ) -> Result<Map<String, Json>, json::JsonError> {
-    let mut raw = of_value(value, names)?;
+    let mut raw = from_value(value, names)?;
     for problem in problems {
         let place = problem.path();
         let Some(field) = place.first_property().and_then(|name| names.by_pulumi(name)) else { continue };
         if let Some(property) = outputs.get(&*field.pulumi) {
-            raw.insert(field.terraform.to_string(), natural(property));
+            raw.insert(field.terraform.to_string(), untyped_json(property));
         }
     }
     for (name, property) in outputs {
         if !name.starts_with("__") && names.by_pulumi(name).is_none() {
-            raw.entry(nearest_terraform_name(name)).or_insert_with(|| natural(property));
+            raw.entry(nearest_terraform_name(name)).or_insert_with(|| untyped_json(property));
         }
     }
     Ok(raw)
@@ -48,36 +48,36 @@ pub(super) fn of_outputs(
 pub(super) fn add_removed_fields(raw: &mut Map<String, Json>, outputs: &PropertyMap, names: &ObjectNames) {
     for (name, property) in outputs.iter().filter(|(name, _)| !name.starts_with("__")) {
         match names.by_pulumi(name) {
-            Some(field) => add_removed_inside(raw.get_mut(&*field.terraform), property, &field.shape),
-            None => _ = raw.entry(nearest_terraform_name(name)).or_insert_with(|| natural(property)),
+            Some(field) => add_nested_removed_fields(raw.get_mut(&*field.terraform), property, &field.shape),
+            None => _ = raw.entry(nearest_terraform_name(name)).or_insert_with(|| untyped_json(property)),
         }
     }
 }
 
-fn add_removed_inside(raw: Option<&mut Json>, property: &PropertyValue, shape: &Shape) {
+fn add_nested_removed_fields(raw: Option<&mut Json>, property: &PropertyValue, shape: &Shape) {
     match (raw, property.plain(), shape) {
         (Some(Json::Object(raw)), PropertyValue::Object(fields), Shape::Object(names)) => {
             add_removed_fields(raw, fields, names)
         }
         (Some(Json::Object(raw)), PropertyValue::Object(entries), Shape::Map(element)) => {
-            entries.iter().for_each(|(key, entry)| add_removed_inside(raw.get_mut(key), entry, element));
+            entries.iter().for_each(|(key, entry)| add_nested_removed_fields(raw.get_mut(key), entry, element));
         }
         (Some(Json::Array(raw)), PropertyValue::Array(items), Shape::List(element)) => {
-            raw.iter_mut().zip(items).for_each(|(raw, item)| add_removed_inside(Some(raw), item, element));
+            raw.iter_mut().zip(items).for_each(|(raw, item)| add_nested_removed_fields(Some(raw), item, element));
         }
         _ => {}
     }
 }
 
 /// Converts a property to JSON without a schema.
-pub(super) fn natural(property: &PropertyValue) -> Json {
+pub(super) fn untyped_json(property: &PropertyValue) -> Json {
     match property.plain() {
         PropertyValue::Bool(value) => Json::Bool(*value),
         PropertyValue::Number(double) => number(*double),
         PropertyValue::String(text) => Json::String(text.clone()),
-        PropertyValue::Array(items) => Json::Array(items.iter().map(natural).collect()),
+        PropertyValue::Array(items) => Json::Array(items.iter().map(untyped_json).collect()),
         PropertyValue::Object(entries) => {
-            Json::Object(entries.iter().map(|(name, value)| (name.clone(), natural(value))).collect())
+            Json::Object(entries.iter().map(|(name, value)| (name.clone(), untyped_json(value))).collect())
         }
         _ => Json::Null,
     }
@@ -89,6 +89,6 @@ pub(super) fn number(double: f64) -> Json {
 }
 
 /// Serializes JSON.
-pub(super) fn text(raw: Map<String, Json>) -> bytes::Bytes {
+pub(super) fn to_bytes(raw: Map<String, Json>) -> bytes::Bytes {
     Json::Object(raw).to_string().into_bytes().into()
 }

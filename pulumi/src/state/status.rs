@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
 
-use super::{META, StateError, record};
+use super::{META, StateError, parse_record};
 use crate::property_value::{PropertyMap, PropertyValue};
 
 const TAINTED: &str = "tainted";
@@ -15,7 +15,7 @@ const UNCONFIRMED: &str = "unconfirmed";
 
 /// String attributes that a failed update tried to change, by Terraform name. They locate the object if the update
 /// renamed it before failing. Secrets are never included.
-pub(crate) type Attempted = BTreeMap<String, String>;
+pub(crate) type AttemptedChanges = BTreeMap<String, String>;
 
 /// How far stored outputs can be trusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,12 +25,12 @@ pub(crate) enum Status {
     /// The provider failed to finish creating the object, which must be replaced.
     Tainted,
     /// The object may differ from the outputs and must be refreshed before the next operation.
-    Unconfirmed(Attempted),
+    Unconfirmed(AttemptedChanges),
 }
 
 impl Status {
-    pub(crate) fn of(outputs: &PropertyMap) -> Result<Self, StateError> {
-        let mut meta = record(outputs, META)?.unwrap_or_default();
+    pub(crate) fn from_outputs(outputs: &PropertyMap) -> Result<Self, StateError> {
+        let mut meta = parse_record(outputs, META)?.unwrap_or_default();
         if meta.get(TAINTED) == Some(&Json::Bool(true)) {
             return Ok(Self::Tainted);
         }
@@ -48,7 +48,7 @@ impl Status {
             Self::Tainted => (TAINTED, json!(true)),
             Self::Unconfirmed(attempted) => (UNCONFIRMED, json!(attempted)),
         };
-        let mut meta = record(outputs, META)?.unwrap_or_default();
+        let mut meta = parse_record(outputs, META)?.unwrap_or_default();
         meta.insert(field.to_owned(), value);
         outputs.insert(META.to_owned(), PropertyValue::String(Json::Object(meta).to_string()));
         Ok(())

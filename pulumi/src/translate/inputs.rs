@@ -31,8 +31,8 @@ pub fn root(properties: &PropertyMap, names: &ObjectNames, origin: Origin) -> (V
                 _ => lookup(properties, names, field),
             };
             let value = field_value(field, property, origin).unwrap_or_else(|error| {
-                errors.push(error.inside_key(&field.pulumi));
-                absent(field)
+                errors.push(error.prepend_key(&field.pulumi));
+                unset_value(field)
             });
             (Arc::clone(&field.terraform), value)
         })
@@ -52,7 +52,7 @@ pub(crate) fn lookup<'p>(properties: &'p PropertyMap, names: &ObjectNames, field
 /// The properties that programs may not set.
 #[must_use]
 pub fn unexpected_properties(properties: &PropertyMap, names: &ObjectNames) -> Vec<TranslateError> {
-    properties.iter().filter_map(|(name, value)| unexpected(name, value, names)).collect()
+    properties.iter().filter_map(|(name, value)| check_settable(name, value, names)).collect()
 }
 
 /// Converts array elements individually, so their types can differ.
@@ -70,27 +70,27 @@ pub fn elements(field: &Field, property: Option<&PropertyValue>, origin: Origin)
         Some(PropertyValue::Unknown) => Ok(vec![Value::unknown(ty).with_marks(marks)]),
         Some(PropertyValue::Array(items)) => {
             let items = items.iter().enumerate().map(|(index, item)| {
-                let value = shaped(item, element, &ty, origin);
-                value.map(|value| value.with_marks(marks)).map_err(|error| error.inside_index(index))
+                let value = convert_value(item, element, &ty, origin);
+                value.map(|value| value.with_marks(marks)).map_err(|error| error.prepend_index(index))
             });
             items.collect()
         }
-        Some(other) => kind("an array", other),
+        Some(other) => kind_mismatch("an array", other),
     }
 }
 
 /// Returns an error if the program cannot set this property. Names with two leading underscores belong to the engine.
-fn unexpected(name: &str, value: &PropertyValue, names: &ObjectNames) -> Option<TranslateError> {
+fn check_settable(name: &str, value: &PropertyValue, names: &ObjectNames) -> Option<TranslateError> {
     if name.starts_with("__") || value.is_null() {
         return None;
     }
     match names.by_pulumi(name) {
         Some(field) if field.is_input() => None,
-        Some(_) => Some(TranslateError::new(TranslateProblem::ReadOnly).inside_key(name)),
+        Some(_) => Some(TranslateError::new(TranslateProblem::ReadOnly).prepend_key(name)),
         None => {
             let known = names.fields().filter(|field| field.is_input()).map(|field| field.pulumi.to_string()).collect();
             let problem = TranslateProblem::UnknownProperty { name: name.to_owned(), known };
-            Some(TranslateError::new(problem).inside_key(name))
+            Some(TranslateError::new(problem).prepend_key(name))
         }
     }
 }
@@ -100,30 +100,30 @@ fn unexpected(name: &str, value: &PropertyValue, names: &ObjectNames) -> Option<
 /// # Errors
 /// See [`TranslateProblem`].
 pub fn field_value(field: &Field, property: Option<&PropertyValue>, origin: Origin) -> Result<Value, TranslateError> {
-    let Some(property) = property.filter(|property| !property.is_null()) else { return Ok(absent(field)) };
+    let Some(property) = property.filter(|property| !property.is_null()) else { return Ok(unset_value(field)) };
     if field.flattened
         && let Some(element) = field.shape.element()
     {
         let element_type = field.ty.element().cloned().unwrap_or(Type::Dynamic);
-        let value = shaped(property, element, &element_type, origin)?;
-        return collection(&field.shape, &field.ty, vec![value]);
+        let value = convert_value(property, element, &element_type, origin)?;
+        return build_collection(&field.shape, &field.ty, vec![value]);
     }
-    shaped(property, &field.shape, &field.ty, origin)
+    convert_value(property, &field.shape, &field.ty, origin)
 }
 
 /// The value of an unset attribute or block.
-fn absent(field: &Field) -> Value {
+fn unset_value(field: &Field) -> Value {
     let Source::Block(nesting) = field.source else { return Value::null(field.ty.clone()) };
     match (nesting, &field.shape) {
         (Nesting::Group, Shape::Object(names)) => {
-            Value::object(names.fields().map(|inner| (Arc::clone(&inner.terraform), absent(inner))))
+            Value::object(names.fields().map(|inner| (Arc::clone(&inner.terraform), unset_value(inner))))
         }
-        (Nesting::List | Nesting::Set | Nesting::Map, shape) => empty(shape, &field.ty),
+        (Nesting::List | Nesting::Set | Nesting::Map, shape) => empty_collection(shape, &field.ty),
         _ => Value::null(field.ty.clone()),
     }
 }
 
-fn empty(shape: &Shape, ty: &Type) -> Value {
+fn empty_collection(shape: &Shape, ty: &Type) -> Value {
     match (shape, ty) {
         (_, Type::List(element)) => Value::list((**element).clone(), []),
         (_, Type::Set(element)) => Value::set((**element).clone(), []),
@@ -134,36 +134,38 @@ fn empty(shape: &Shape, ty: &Type) -> Value {
     }
 }
 
-fn shaped(value: &PropertyValue, shape: &Shape, ty: &Type, origin: Origin) -> Result<Value, TranslateError> {
+fn convert_value(value: &PropertyValue, shape: &Shape, ty: &Type, origin: Origin) -> Result<Value, TranslateError> {
     match value {
-        PropertyValue::Secret(inner) => Ok(shaped(inner, shape, ty, origin)?.with_marks(Marks::SECRET)),
+        PropertyValue::Secret(inner) => Ok(convert_value(inner, shape, ty, origin)?.with_marks(Marks::SECRET)),
         PropertyValue::Output(Output { value, secret, .. }) => {
             let marks = if *secret { Marks::SECRET } else { Marks::NONE };
             let value = match value {
-                Some(inner) => shaped(inner, shape, ty, origin)?,
+                Some(inner) => convert_value(inner, shape, ty, origin)?,
                 None => Value::unknown(ty.clone()),
             };
             Ok(value.with_marks(marks))
         }
         PropertyValue::Unknown => Ok(Value::unknown(ty.clone())),
         PropertyValue::Null => Ok(Value::null(ty.clone())),
-        PropertyValue::Asset(asset) => asset_text(asset).and_then(|text| shaped(&text, shape, ty, origin)),
+        PropertyValue::Asset(asset) => asset_text(asset).and_then(|text| convert_value(&text, shape, ty, origin)),
         PropertyValue::Resource(reference) => match &reference.id {
-            Some(ResourceReferenceId::Known(id)) => shaped(&PropertyValue::String(id.clone()), shape, ty, origin),
+            Some(ResourceReferenceId::Known(id)) => {
+                convert_value(&PropertyValue::String(id.clone()), shape, ty, origin)
+            }
             Some(ResourceReferenceId::Unknown) => Ok(Value::unknown(ty.clone())),
             None => unsupported("a component resource", " because it has no ID"),
         },
         PropertyValue::Archive(_) => unsupported("an archive", ""),
         PropertyValue::Bytes(_) => unsupported("a non-UTF-8 string", ""),
         plain => match shape {
-            Shape::String => string(plain),
-            Shape::Number => number(plain),
-            Shape::Bool => boolean(plain),
-            Shape::Dynamic => dynamic(plain),
-            Shape::List(element) | Shape::Set(element) => array(plain, shape, element, ty, origin),
-            Shape::Map(element) => map(plain, element, ty, origin),
-            Shape::Object(names) => object(plain, names, origin),
-            Shape::Tuple(elements) => tuple(plain, elements, ty, origin),
+            Shape::String => convert_string(plain),
+            Shape::Number => convert_number(plain),
+            Shape::Bool => convert_bool(plain),
+            Shape::Dynamic => convert_dynamic(plain),
+            Shape::List(element) | Shape::Set(element) => convert_array(plain, shape, element, ty, origin),
+            Shape::Map(element) => convert_map(plain, element, ty, origin),
+            Shape::Object(names) => convert_object(plain, names, origin),
+            Shape::Tuple(elements) => convert_tuple(plain, elements, ty, origin),
         },
     }
 }
@@ -172,7 +174,7 @@ fn unsupported<T>(what: &'static str, why: &'static str) -> Result<T, TranslateE
     Err(TranslateError::new(TranslateProblem::Unsupported(what, why)))
 }
 
-fn kind<T>(expected: &'static str, value: &PropertyValue) -> Result<T, TranslateError> {
+fn kind_mismatch<T>(expected: &'static str, value: &PropertyValue) -> Result<T, TranslateError> {
     Err(TranslateError::new(TranslateProblem::Kind { expected, found: value.kind_name() }))
 }
 
@@ -194,7 +196,7 @@ pub fn exact(double: f64) -> Option<Number> {
     if double.is_finite() { double.to_string().parse().ok() } else { None }
 }
 
-fn string(value: &PropertyValue) -> Result<Value, TranslateError> {
+fn convert_string(value: &PropertyValue) -> Result<Value, TranslateError> {
     match value {
         PropertyValue::String(text) => Ok(Value::string(text)),
         PropertyValue::Bool(value) => Ok(Value::string(value.to_string())),
@@ -202,11 +204,11 @@ fn string(value: &PropertyValue) -> Result<Value, TranslateError> {
             Some(number) => Ok(Value::string(number.to_string())),
             None => Err(TranslateError::new(TranslateProblem::NotFinite)),
         },
-        other => kind("a string", other),
+        other => kind_mismatch("a string", other),
     }
 }
 
-fn number(value: &PropertyValue) -> Result<Value, TranslateError> {
+fn convert_number(value: &PropertyValue) -> Result<Value, TranslateError> {
     match value {
         PropertyValue::Number(double) => match exact(*double) {
             Some(number) => Ok(Value::number(number)),
@@ -219,59 +221,60 @@ fn number(value: &PropertyValue) -> Result<Value, TranslateError> {
             Ok(number) => Ok(Value::number(number)),
             Err(_) => Err(TranslateError::new(TranslateProblem::NotANumber)),
         },
-        other => kind("a number", other),
+        other => kind_mismatch("a number", other),
     }
 }
 
-fn boolean(value: &PropertyValue) -> Result<Value, TranslateError> {
+fn convert_bool(value: &PropertyValue) -> Result<Value, TranslateError> {
     match value {
         PropertyValue::Bool(value) => Ok(Value::bool(*value)),
         PropertyValue::String(text) if text == "true" => Ok(Value::bool(true)),
         PropertyValue::String(text) if text == "false" => Ok(Value::bool(false)),
-        other => kind("a boolean", other),
+        other => kind_mismatch("a boolean", other),
     }
 }
 
-fn dynamic(value: &PropertyValue) -> Result<Value, TranslateError> {
-    let inside = |value: &PropertyValue| shaped(value, &Shape::Dynamic, &Type::Dynamic, Origin::Program);
+fn convert_dynamic(value: &PropertyValue) -> Result<Value, TranslateError> {
+    let inside = |value: &PropertyValue| convert_value(value, &Shape::Dynamic, &Type::Dynamic, Origin::Program);
     match value {
-        PropertyValue::Bool(_) => boolean(value),
-        PropertyValue::Number(_) => number(value),
+        PropertyValue::Bool(_) => convert_bool(value),
+        PropertyValue::Number(_) => convert_number(value),
         PropertyValue::Array(items) => {
             let items = items.iter().enumerate();
-            let items = items.map(|(index, item)| inside(item).map_err(|error| error.inside_index(index)));
+            let items = items.map(|(index, item)| inside(item).map_err(|error| error.prepend_index(index)));
             Ok(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
         }
         PropertyValue::Object(entries) => {
             let entries = entries.iter().map(|(key, value)| match inside(value) {
                 Ok(value) => Ok((key.as_str(), value)),
-                Err(error) => Err(error.inside_key(key)),
+                Err(error) => Err(error.prepend_key(key)),
             });
             Ok(Value::object(entries.collect::<Result<Vec<_>, _>>()?))
         }
-        other => string(other),
+        other => convert_string(other),
     }
 }
 
-fn array(
+fn convert_array(
     value: &PropertyValue,
     shape: &Shape,
     element: &Shape,
     ty: &Type,
     origin: Origin,
 ) -> Result<Value, TranslateError> {
-    let PropertyValue::Array(items) = value else { return kind("an array", value) };
+    let PropertyValue::Array(items) = value else { return kind_mismatch("an array", value) };
     let element_type = ty.element().cloned().unwrap_or_else(|| element.ty());
     let items = items.iter().enumerate();
-    let items = items
-        .map(|(index, item)| shaped(item, element, &element_type, origin).map_err(|error| error.inside_index(index)));
-    collection(shape, ty, items.collect::<Result<_, _>>()?)
+    let items = items.map(|(index, item)| {
+        convert_value(item, element, &element_type, origin).map_err(|error| error.prepend_index(index))
+    });
+    build_collection(shape, ty, items.collect::<Result<_, _>>()?)
 }
 
 /// Builds a list or set, or a tuple for blocks with dynamic content.
-fn collection(shape: &Shape, ty: &Type, items: Vec<Value>) -> Result<Value, TranslateError> {
+fn build_collection(shape: &Shape, ty: &Type, items: Vec<Value>) -> Result<Value, TranslateError> {
     let Some(element) = ty.element() else { return Ok(Value::tuple(items)) };
-    let (element, items) = one_type(element, items)?;
+    let (element, items) = unify_element_types(element, items)?;
     Ok(match shape {
         Shape::Set(_) => Value::set(element, items),
         _ => Value::list(element, items),
@@ -279,7 +282,7 @@ fn collection(shape: &Shape, ty: &Type, items: Vec<Value>) -> Result<Value, Tran
 }
 
 /// Unifies the element types of a collection whose schema type is dynamic.
-fn one_type(element: &Type, items: Vec<Value>) -> Result<(Type, Vec<Value>), TranslateError> {
+fn unify_element_types(element: &Type, items: Vec<Value>) -> Result<(Type, Vec<Value>), TranslateError> {
     if !element.has_dynamic() || items.is_empty() {
         return Ok((element.clone(), items));
     }
@@ -290,36 +293,36 @@ fn one_type(element: &Type, items: Vec<Value>) -> Result<(Type, Vec<Value>), Tra
     Ok((common.clone(), items.collect::<Result<_, _>>()?))
 }
 
-fn map(value: &PropertyValue, element: &Shape, ty: &Type, origin: Origin) -> Result<Value, TranslateError> {
-    let PropertyValue::Object(entries) = value else { return kind("an object", value) };
+fn convert_map(value: &PropertyValue, element: &Shape, ty: &Type, origin: Origin) -> Result<Value, TranslateError> {
+    let PropertyValue::Object(entries) = value else { return kind_mismatch("an object", value) };
     let element_type = ty.element().cloned().unwrap_or_else(|| element.ty());
     let mut keys = Vec::new();
     let mut values = Vec::new();
     for (key, value) in entries {
         keys.push(key.as_str());
-        values.push(shaped(value, element, &element_type, origin).map_err(|error| error.inside_key(key))?);
+        values.push(convert_value(value, element, &element_type, origin).map_err(|error| error.prepend_key(key))?);
     }
     let Some(element) = ty.element() else { return Ok(Value::object(keys.into_iter().zip(values))) };
-    let (element, values) = one_type(element, values)?;
+    let (element, values) = unify_element_types(element, values)?;
     Ok(Value::map(element, keys.into_iter().zip(values)))
 }
 
-fn object(value: &PropertyValue, names: &ObjectNames, origin: Origin) -> Result<Value, TranslateError> {
-    let PropertyValue::Object(entries) = value else { return kind("an object", value) };
+fn convert_object(value: &PropertyValue, names: &ObjectNames, origin: Origin) -> Result<Value, TranslateError> {
+    let PropertyValue::Object(entries) = value else { return kind_mismatch("an object", value) };
     if origin == Origin::Program
-        && let Some(error) = entries.iter().find_map(|(name, value)| unexpected(name, value, names))
+        && let Some(error) = entries.iter().find_map(|(name, value)| check_settable(name, value, names))
     {
         return Err(error);
     }
     let attributes = names.fields().map(|field| match field_value(field, lookup(entries, names, field), origin) {
         Ok(value) => Ok((Arc::clone(&field.terraform), value)),
-        Err(error) => Err(error.inside_key(&field.pulumi)),
+        Err(error) => Err(error.prepend_key(&field.pulumi)),
     });
     Ok(Value::object(attributes.collect::<Result<Vec<_>, _>>()?))
 }
 
-fn tuple(value: &PropertyValue, shapes: &[Shape], ty: &Type, origin: Origin) -> Result<Value, TranslateError> {
-    let PropertyValue::Array(items) = value else { return kind("an array", value) };
+fn convert_tuple(value: &PropertyValue, shapes: &[Shape], ty: &Type, origin: Origin) -> Result<Value, TranslateError> {
+    let PropertyValue::Array(items) = value else { return kind_mismatch("an array", value) };
     if items.len() != shapes.len() {
         let problem = TranslateProblem::Length { expected: shapes.len(), found: items.len() };
         return Err(TranslateError::new(problem));
@@ -329,7 +332,7 @@ fn tuple(value: &PropertyValue, shapes: &[Shape], ty: &Type, origin: Origin) -> 
         _ => shape.ty(),
     };
     let items = items.iter().zip(shapes).enumerate().map(|(index, (item, shape))| {
-        shaped(item, shape, &element_type(index, shape), origin).map_err(|error| error.inside_index(index))
+        convert_value(item, shape, &element_type(index, shape), origin).map_err(|error| error.prepend_index(index))
     });
     Ok(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
 }

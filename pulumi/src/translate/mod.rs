@@ -25,13 +25,13 @@ pub use denobridge_core::suggest::similar;
 use denobridge_sdk_gen::PropertyPath;
 use thiserror::Error;
 
-use crate::property_value::Trail;
+use crate::property_value::ErrorPath;
 
 /// An error converting a property value to its schema type.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{problem}")]
 pub struct TranslateError {
-    trail: Trail,
+    trail: ErrorPath,
     /// The cause. It never includes a value.
     pub problem: TranslateProblem,
 }
@@ -96,20 +96,20 @@ fn suggestion(name: &str, known: &[String]) -> String {
 
 impl TranslateError {
     fn new(problem: TranslateProblem) -> Self {
-        Self { trail: Trail::default(), problem }
+        Self { trail: ErrorPath::default(), problem }
     }
 
     /// Creates an error for a top-level property.
     pub(crate) fn at_property(name: &str, problem: TranslateProblem) -> Self {
-        Self::new(problem).inside_key(name)
+        Self::new(problem).prepend_key(name)
     }
 
-    pub(crate) fn inside_key(self, name: &str) -> Self {
-        Self { trail: self.trail.inside_key(name), ..self }
+    pub(crate) fn prepend_key(self, name: &str) -> Self {
+        Self { trail: self.trail.prepend_key(name), ..self }
     }
 
-    fn inside_index(self, index: usize) -> Self {
-        Self { trail: self.trail.inside_index(index), ..self }
+    fn prepend_index(self, index: usize) -> Self {
+        Self { trail: self.trail.prepend_index(index), ..self }
     }
 
     /// The path of the invalid value.

@@ -38,9 +38,9 @@ pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
     let property = if field.flattened && value.is_known() {
         let element = field.shape.element().unwrap_or(&Shape::Dynamic);
         let only = value.as_elements().and_then(<[Value]>::first)?;
-        wrapped(only, element).into_secret_if(!value.marks().is_empty())
+        convert_with_secrecy(only, element).into_secret_if(!value.marks().is_empty())
     } else {
-        wrapped(value, &field.shape)
+        convert_with_secrecy(value, &field.shape)
     };
     Some(property.into_secret_if(field.sensitive))
 }
@@ -48,13 +48,13 @@ pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
 /// Converts a standalone value to the field's property, even if it is null.
 #[must_use]
 pub fn only(field: &Field, value: &Value) -> (String, PropertyValue) {
-    (field.pulumi.to_string(), wrapped(value, &field.shape))
+    (field.pulumi.to_string(), convert_with_secrecy(value, &field.shape))
 }
 
 /// Converts a value without translating its Terraform names.
 #[must_use]
 pub fn as_it_is(value: &Value) -> PropertyValue {
-    wrapped(value, &Shape::Dynamic)
+    convert_with_secrecy(value, &Shape::Dynamic)
 }
 
 fn is_empty(value: &Value, field: &Field) -> bool {
@@ -62,22 +62,29 @@ fn is_empty(value: &Value, field: &Field) -> bool {
 }
 
 /// Converts a value, wrapping it as a secret if it is marked.
-fn wrapped(value: &Value, shape: &Shape) -> PropertyValue {
-    bare(value, shape).into_secret_if(!value.marks().is_empty())
+fn convert_with_secrecy(value: &Value, shape: &Shape) -> PropertyValue {
+    convert_plain(value, shape).into_secret_if(!value.marks().is_empty())
 }
 
-fn bare(value: &Value, shape: &Shape) -> PropertyValue {
+fn convert_plain(value: &Value, shape: &Shape) -> PropertyValue {
     match value.kind() {
         ValueKind::Null(_) => PropertyValue::Null,
         ValueKind::Unknown(..) => PropertyValue::Unknown,
         ValueKind::Bool(value) => PropertyValue::Bool(*value),
-        ValueKind::Number(number) => double(number),
+        ValueKind::Number(number) => convert_number(number),
         ValueKind::String(text) => PropertyValue::String(text.to_string()),
         ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items) => PropertyValue::Array(
-            items.iter().enumerate().map(|(index, item)| wrapped(item, element_shape(shape, index))).collect(),
+            items
+                .iter()
+                .enumerate()
+                .map(|(index, item)| convert_with_secrecy(item, element_shape(shape, index)))
+                .collect(),
         ),
         ValueKind::Map(_, entries) => PropertyValue::Object(
-            entries.iter().map(|(key, value)| (key.to_string(), wrapped(value, element_shape(shape, 0)))).collect(),
+            entries
+                .iter()
+                .map(|(key, value)| (key.to_string(), convert_with_secrecy(value, element_shape(shape, 0))))
+                .collect(),
         ),
         ValueKind::Object(attributes) => match shape {
             Shape::Object(names) => PropertyValue::Object(root(value, names)),
@@ -85,7 +92,7 @@ fn bare(value: &Value, shape: &Shape) -> PropertyValue {
             shape => PropertyValue::Object(
                 attributes
                     .iter()
-                    .map(|(key, value)| (key.to_string(), wrapped(value, element_shape(shape, 0))))
+                    .map(|(key, value)| (key.to_string(), convert_with_secrecy(value, element_shape(shape, 0))))
                     .collect(),
             ),
         },
@@ -101,7 +108,7 @@ pub(crate) fn element_shape(shape: &Shape, index: usize) -> &Shape {
 }
 
 /// Returns the nearest double, or a string on overflow because the engine rejects infinity.
-fn double(number: &Number) -> PropertyValue {
+fn convert_number(number: &Number) -> PropertyValue {
     let double = number.to_f64();
     if double.is_finite() { PropertyValue::Number(double) } else { PropertyValue::String(number.to_string()) }
 }

@@ -33,7 +33,7 @@ pub(crate) fn nested(name: &str, nesting: Nesting, attributes: Vec<Attribute>) -
 }
 
 /// One of everything.
-fn everything() -> Block {
+fn full_block() -> Block {
     let object = Type::object([("inner_name", Type::String), ("count", Type::Number)]);
     Block {
         attributes: vec![
@@ -70,7 +70,7 @@ fn any_number() -> impl Strategy<Value = Number> {
     ]
 }
 
-pub(crate) fn any_of(ty: &Type) -> BoxedStrategy<Value> {
+pub(crate) fn any_value(ty: &Type) -> BoxedStrategy<Value> {
     let null = Just(Value::null(ty.clone()));
     let known = match ty {
         Type::String => "[a-z/~é]{0,4}".prop_map(Value::string).boxed(),
@@ -79,7 +79,7 @@ pub(crate) fn any_of(ty: &Type) -> BoxedStrategy<Value> {
         Type::Dynamic => any_dynamic(),
         Type::List(element) => {
             let element = (**element).clone();
-            proptest::collection::vec(any_of(&element), 0..3)
+            proptest::collection::vec(any_value(&element), 0..3)
                 .prop_map(move |items| Value::list(element.clone(), items))
                 .boxed()
         }
@@ -102,17 +102,17 @@ pub(crate) fn any_of(ty: &Type) -> BoxedStrategy<Value> {
         }
         Type::Map(element) => {
             let element = (**element).clone();
-            proptest::collection::btree_map("[a-z./~]{0,3}", any_of(&element), 0..3)
+            proptest::collection::btree_map("[a-z./~]{0,3}", any_value(&element), 0..3)
                 .prop_map(move |entries| Value::map(element.clone(), entries))
                 .boxed()
         }
         Type::Object(object) => {
             let parts: Vec<_> =
-                object.attributes.iter().map(|(name, ty)| (Just(Arc::clone(name)), any_of(ty))).collect();
+                object.attributes.iter().map(|(name, ty)| (Just(Arc::clone(name)), any_value(ty))).collect();
             parts.prop_map(Value::object).boxed()
         }
         Type::Tuple(elements) => {
-            let parts: Vec<_> = elements.iter().map(any_of).collect();
+            let parts: Vec<_> = elements.iter().map(any_value).collect();
             parts.prop_map(Value::tuple).boxed()
         }
     };
@@ -128,9 +128,9 @@ fn any_dynamic() -> BoxedStrategy<Value> {
         Just(Value::null(Type::String)),
     ];
     let collections = prop_oneof![
-        any_of(&Type::list(Type::String)),
-        any_of(&Type::map(Type::list(Type::Number))),
-        any_of(&Type::set(Type::Number)),
+        any_value(&Type::list(Type::String)),
+        any_value(&Type::map(Type::list(Type::Number))),
+        any_value(&Type::set(Type::Number)),
     ];
     prop_oneof![leaf, collections]
         .prop_recursive(3, 12, 3, |inner| {
@@ -144,22 +144,24 @@ fn any_dynamic() -> BoxedStrategy<Value> {
         .boxed()
 }
 
-fn any_everything() -> impl Strategy<Value = Value> {
-    let block = everything();
+fn any_full_state() -> impl Strategy<Value = Value> {
+    let block = full_block();
     let attributes = block
         .attributes
         .iter()
-        .map(|attribute| (Just(Arc::clone(&attribute.name)), any_of(&attribute.implied_type()), any::<bool>()));
+        .map(|attribute| (Just(Arc::clone(&attribute.name)), any_value(&attribute.implied_type()), any::<bool>()));
     let blocks = block.blocks.iter().map(|nested| {
         let content = nested.block.implied_type();
         let strategy = match nested.nesting {
-            Nesting::Single => any_of(&content),
-            Nesting::Group => any_of(&content).prop_filter("groups are never null", |value| !value.is_null()).boxed(),
+            Nesting::Single => any_value(&content),
+            Nesting::Group => {
+                any_value(&content).prop_filter("groups are never null", |value| !value.is_null()).boxed()
+            }
             Nesting::List if content.has_dynamic() => {
-                let element = any_of(&content).prop_filter("blocks are never null", |value| !value.is_null());
+                let element = any_value(&content).prop_filter("blocks are never null", |value| !value.is_null());
                 proptest::collection::vec(element, 0..3).prop_map(Value::tuple).boxed()
             }
-            nesting => any_of(&nesting.wrap(content))
+            nesting => any_value(&nesting.wrap(content))
                 .prop_filter("blocks are never null", |value| {
                     !value.is_null() && value.children().all(|child| !child.is_null())
                 })
@@ -180,7 +182,7 @@ fn any_everything() -> impl Strategy<Value = Value> {
     })
 }
 
-fn whole_nulls_untyped(value: &Value) -> Value {
+fn erase_null_types(value: &Value) -> Value {
     let open = value.attribute("any_thing").is_some_and(Value::is_null);
     let hidden = value.attribute("hidden").is_some_and(Value::is_null);
     let value =
@@ -188,7 +190,7 @@ fn whole_nulls_untyped(value: &Value) -> Value {
     if hidden { value.with_attribute("hidden", Value::null(Type::Dynamic)) } else { value }
 }
 
-fn hidden_marked(value: &Value) -> Value {
+fn mark_hidden_secret(value: &Value) -> Value {
     match value.attribute("hidden") {
         Some(hidden) if !hidden.is_null() => {
             let hidden = hidden.clone().with_marks(Marks::SECRET);
@@ -200,15 +202,15 @@ fn hidden_marked(value: &Value) -> Value {
 
 proptest! {
     #[test]
-    fn stored_state_round_trips(value in any_everything()) {
-        let names = names(everything());
+    fn stored_state_round_trips(value in any_full_state()) {
+        let names = names(full_block());
         let secret = names.fields().any(|field| {
             value.attribute(&field.terraform).is_some_and(|part| {
                 !part.is_null() && (field.sensitive || !part.marks_deep().is_empty())
             })
         });
-        let identity = state::KeptIdentity { schema_version: 1, raw: serde_json::json!({ "key": "k" }) };
-        let kept = state::Kept {
+        let identity = state::StoredIdentity { schema_version: 1, raw: serde_json::json!({ "key": "k" }) };
+        let kept = state::StateMetadata {
             schema_version: 3,
             private: vec![1, 2].into(),
             private_is_secret: secret,
@@ -219,13 +221,13 @@ proptest! {
         prop_assert_eq!(read.problems, vec![]);
         prop_assert_eq!(read.kept, kept);
         // A null of the whole attribute has no type worth keeping; a sensitive attribute is always a secret.
-        let expected = hidden_marked(&whole_nulls_untyped(&value));
+        let expected = mark_hidden_secret(&erase_null_types(&value));
         prop_assert!(read.value == expected, "{:?} is not {:?}", read.value.without_marks_deep(), expected.without_marks_deep());
     }
 
     #[test]
-    fn aligned_inputs_match_original_state(value in any_everything()) {
-        let names = names(everything());
+    fn aligned_inputs_match_original_state(value in any_full_state()) {
+        let names = names(full_block());
         let value = value.without_marks_deep();
         let properties: PropertyMap = outputs::root(&value, &names)
             .into_iter()
@@ -252,8 +254,8 @@ proptest! {
     }
 }
 
-fn one(name: &str, property: PropertyValue) -> Result<Value, String> {
-    let names = names(everything());
+fn translate_property(name: &str, property: PropertyValue) -> Result<Value, String> {
+    let names = names(full_block());
     let (value, errors) = inputs::root(&BTreeMap::from([(name.to_owned(), property)]), &names, inputs::Origin::Program);
     match errors.first() {
         Some(error) => Err(format!("{}: {error}", error.path())),
@@ -270,58 +272,67 @@ fn object(entries: &[(&str, PropertyValue)]) -> PropertyValue {
 
 #[test]
 fn doubles_convert_to_shortest_decimal() {
-    let tenth = one("someNumber", PropertyValue::Number(0.1)).expect("a number");
+    let tenth = translate_property("someNumber", PropertyValue::Number(0.1)).expect("a number");
     assert_eq!(tenth, Value::number("0.1".parse::<Number>().expect("a number")));
-    assert_eq!(one("someText", PropertyValue::Number(1e21)).expect("text"), Value::string("1000000000000000000000"));
-    assert!(one("someNumber", PropertyValue::Number(f64::NAN)).is_err());
+    assert_eq!(
+        translate_property("someText", PropertyValue::Number(1e21)).expect("text"),
+        Value::string("1000000000000000000000")
+    );
+    assert!(translate_property("someNumber", PropertyValue::Number(f64::NAN)).is_err());
 }
 
 #[test]
 fn preserves_nested_secrets_and_unknowns() {
     let inner = object(&[("innerName", PropertyValue::from("x").into_secret()), ("count", PropertyValue::Unknown)]);
-    let value = one("anObject", inner).expect("an object");
+    let value = translate_property("anObject", inner).expect("an object");
     assert!(value.marks().is_empty());
     assert_eq!(value.attribute("inner_name").map(Value::marks), Some(Marks::SECRET));
     assert_eq!(value.attribute("count"), Some(&Value::unknown(Type::Number)));
     let output = PropertyValue::Output(Output { value: None, secret: true, dependencies: Vec::new() });
-    let value = one("aList", output).expect("a list");
+    let value = translate_property("aList", output).expect("a list");
     assert_eq!(value, Value::unknown(Type::list(Type::String)).with_marks(Marks::SECRET));
 }
 
 #[test]
 fn converts_absent_and_unknown_blocks() {
-    let (value, _) = inputs::root(&PropertyMap::new(), &names(everything()), inputs::Origin::Program);
+    let (value, _) = inputs::root(&PropertyMap::new(), &names(full_block()), inputs::Origin::Program);
     assert!(value.attribute("one_block").is_some_and(Value::is_null));
     assert_eq!(value.attribute("group_block"), Some(&Value::object([("in_group", Value::null(Type::Bool))])));
     assert!(
         matches!(value.attribute("set_block").map(Value::kind), Some(ValueKind::Set(_, items)) if items.is_empty())
     );
     assert_eq!(value.attribute("open_block"), Some(&Value::tuple([])));
-    assert!(!one("listBlock", PropertyValue::Unknown).expect("unknown").is_known());
+    assert!(!translate_property("listBlock", PropertyValue::Unknown).expect("unknown").is_known());
 }
 
 #[test]
 fn resource_reference_converts_to_id() {
     let reference =
         |id| PropertyValue::Resource(ResourceReference { urn: "urn:x".to_owned(), id, ..Default::default() });
-    assert_eq!(one("someText", reference(Some(ResourceReferenceId::Known("i".to_owned())))), Ok(Value::string("i")));
-    assert_eq!(one("someText", reference(Some(ResourceReferenceId::Unknown))), Ok(Value::unknown(Type::String)));
-    assert!(one("someText", reference(None)).is_err_and(|error| error.contains("a component resource")));
+    assert_eq!(
+        translate_property("someText", reference(Some(ResourceReferenceId::Known("i".to_owned())))),
+        Ok(Value::string("i"))
+    );
+    assert_eq!(
+        translate_property("someText", reference(Some(ResourceReferenceId::Unknown))),
+        Ok(Value::unknown(Type::String))
+    );
+    assert!(translate_property("someText", reference(None)).is_err_and(|error| error.contains("a component resource")));
 }
 
 #[test]
 fn errors_use_pulumi_paths() {
     let wrong = PropertyValue::Array(vec!["a".into(), object(&[])]);
-    assert_eq!(one("aList", wrong), Err("aList[1]: expected a string, found an object".to_owned()));
+    assert_eq!(translate_property("aList", wrong), Err("aList[1]: expected a string, found an object".to_owned()));
     let wrong = object(&[("k.dot", object(&[("inner_name", "x".into())]))]);
-    let error = one("aMap", wrong).expect_err("refused");
+    let error = translate_property("aMap", wrong).expect_err("refused");
     assert_eq!(
         error,
         "aMap[\"k.dot\"].inner_name: unknown property; did you mean `innerName`? Valid properties: count, \
          innerName"
     );
     let short = PropertyValue::Array(vec!["a".into()]);
-    assert_eq!(one("aTuple", short), Err("aTuple: expected an array of 2 elements, found 1".to_owned()));
+    assert_eq!(translate_property("aTuple", short), Err("aTuple: expected an array of 2 elements, found 1".to_owned()));
 }
 
 #[test]

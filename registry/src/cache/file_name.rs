@@ -22,7 +22,7 @@ impl FileName {
     /// name becomes relative, and a backslash is a separator only on Windows.
     ///
     /// Returns `None` if the name could leave the package's folder, or has a line break, which `h1:` cannot represent.
-    pub(super) fn of_entry(name: &[u8], on_windows: bool) -> Option<Self> {
+    pub(super) fn from_entry_name(name: &[u8], on_windows: bool) -> Option<Self> {
         let has_parent = name.split(|byte| b"/\\".contains(byte)).any(|part| part == b"..");
         let parts = name.split(|byte| *byte == b'/' || (on_windows && *byte == b'\\'));
         let parts: Vec<&[u8]> = parts.filter(|part| !matches!(*part, b"" | b".")).collect();
@@ -43,7 +43,7 @@ impl FileName {
     }
 
     /// The file's location in an unpacked package.
-    pub(super) fn below(&self, folder: &Path) -> PathBuf {
+    pub(super) fn to_path(&self, folder: &Path) -> PathBuf {
         #[cfg(unix)]
         let name = <OsStr as std::os::unix::ffi::OsStrExt>::from_bytes(&self.0);
         #[cfg(not(unix))]
@@ -107,7 +107,7 @@ mod tests {
             ("a\nb", None, None),
             ("a\0b", None, None),
         ] {
-            let normal = |on_windows| FileName::of_entry(name.as_bytes(), on_windows).map(String::from);
+            let normal = |on_windows| FileName::from_entry_name(name.as_bytes(), on_windows).map(String::from);
             assert_eq!((normal(false).as_deref(), normal(true).as_deref()), (unix, windows), "{name:?}");
         }
     }

@@ -8,13 +8,13 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::file_name::FileName;
-use super::unpack::{Contents, sum_of};
+use super::unpack::{Contents, hash_file};
 use crate::error::InstallError;
 use crate::hashes::{PackageHash, Sum};
 use crate::stamp::FileStamp;
 
 /// The format version. Records of other versions are ignored.
-const FORM: u32 = 1;
+const FORMAT_VERSION: u32 = 1;
 
 /// A provider's files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +41,7 @@ struct FileRecord {
 
 /// How files compare to their record.
 pub(super) enum State {
-    Same,
+    Unchanged,
     /// Only metadata changed. Contains the updated record.
     MetadataChanged(Record),
     Changed(String),
@@ -49,20 +49,20 @@ pub(super) enum State {
 
 impl Record {
     /// Creates a record from known checksums.
-    pub(super) fn of(contents: Contents, folder: &Path) -> Result<Self, InstallError> {
+    pub(super) fn from_contents(contents: Contents, folder: &Path) -> Result<Self, InstallError> {
         let mut files = BTreeMap::new();
         for (name, sum) in contents.files {
-            let path = name.below(folder);
+            let path = name.to_path(folder);
             let stamp = FileStamp::of(&path.symlink_metadata().map_err(InstallError::io(path))?);
             files.insert(name, FileRecord { sum, stamp });
         }
-        Ok(Self { form: FORM, files, hash_of_entries: Some(contents.hash_of_entries), ..Self::default() })
+        Ok(Self { form: FORMAT_VERSION, files, hash_of_entries: Some(contents.hash_of_entries), ..Self::default() })
     }
 
     /// Returns `None` if the record is missing or invalid.
     pub(super) fn read(path: &Path) -> Option<Self> {
         let record: Self = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
-        (record.form == FORM).then_some(record)
+        (record.form == FORMAT_VERSION).then_some(record)
     }
 
     /// Writes the record atomically.
@@ -82,13 +82,13 @@ impl Record {
     }
 
     /// The `h1:` hash of the files.
-    pub(crate) fn hash_of_files(&self) -> PackageHash {
-        PackageHash::of_entries(self.files.iter().map(|(name, file)| (name.as_bytes(), file.sum)))
+    pub(crate) fn content_hash(&self) -> PackageHash {
+        PackageHash::from_entries(self.files.iter().map(|(name, file)| (name.as_bytes(), file.sum)))
     }
 
     /// The hashes of this installation only.
     pub(crate) fn own_hashes(&self) -> Vec<PackageHash> {
-        self.archive.into_iter().chain([self.hash_of_files()]).collect()
+        self.archive.into_iter().chain([self.content_hash()]).collect()
     }
 
     /// Every hash that identifies this installation.
@@ -101,9 +101,9 @@ impl Record {
 
     /// Compares a folder with the record, reading only files whose metadata changed.
     pub(super) fn compare(&self, folder: &Path, fallback: &Self) -> Result<State, InstallError> {
-        let (now, is_new) = self.updated(folder, fallback)?;
+        let (now, is_new) = self.refresh(folder, fallback)?;
         if !is_new {
-            return Ok(State::Same);
+            return Ok(State::Unchanged);
         }
         for (name, file) in &self.files {
             match now.files.get(name) {
@@ -123,12 +123,12 @@ impl Record {
 
     /// Returns the folder's current record and whether it changed. A file is hashed only if neither this
     /// record nor `fallback` has its current metadata.
-    pub(super) fn updated(&self, folder: &Path, fallback: &Self) -> Result<(Self, bool), InstallError> {
-        let mut now = Self { form: FORM, files: BTreeMap::new(), ..self.clone() };
+    pub(super) fn refresh(&self, folder: &Path, fallback: &Self) -> Result<(Self, bool), InstallError> {
+        let mut now = Self { form: FORMAT_VERSION, files: BTreeMap::new(), ..self.clone() };
         let mut names = Vec::new();
-        list(folder, &FileName::default(), &mut names)?;
+        list_files(folder, &FileName::default(), &mut names)?;
         for name in names {
-            let path = name.below(folder);
+            let path = name.to_path(folder);
             // Follow symbolic links, as execution does.
             let stamp = FileStamp::of(&path.metadata().map_err(InstallError::io(&path))?);
             let known = [self, fallback]
@@ -139,7 +139,7 @@ impl Record {
                 Some(known) => known.sum,
                 None => {
                     let mut file = fs::File::open(&path).map_err(InstallError::io(&path))?;
-                    sum_of(&mut file).map_err(InstallError::io(&path))?
+                    hash_file(&mut file).map_err(InstallError::io(&path))?
                 }
             };
             now.files.insert(name, FileRecord { sum, stamp });
@@ -150,13 +150,13 @@ impl Record {
 }
 
 /// The paths of all files below a folder.
-fn list(folder: &Path, prefix: &FileName, names: &mut Vec<FileName>) -> Result<(), InstallError> {
+fn list_files(folder: &Path, prefix: &FileName, names: &mut Vec<FileName>) -> Result<(), InstallError> {
     let io = |error| InstallError::io(folder)(error);
     for entry in fs::read_dir(folder).map_err(io)? {
         let entry = entry.map_err(io)?;
         let name = prefix.join(&entry.file_name());
         if entry.file_type().map_err(io)?.is_dir() {
-            list(&entry.path(), &name, names)?;
+            list_files(&entry.path(), &name, names)?;
         } else {
             names.push(name);
         }

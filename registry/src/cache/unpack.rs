@@ -18,7 +18,7 @@ use super::file_name::FileName;
 use crate::error::InstallError;
 use crate::executable;
 use crate::hashes::{PackageHash, Sum};
-use crate::limits::PACKAGE_FILES;
+use crate::limits::MAX_PACKAGE_FILES;
 
 /// Reads a provider's archive.
 pub(crate) struct Unpacker<'a> {
@@ -40,7 +40,7 @@ pub(crate) struct Contents {
 impl Contents {
     /// The `h1:` hashes of the package, unpacked and packed.
     pub(crate) fn hashes(&self) -> [PackageHash; 2] {
-        [PackageHash::of_entries(self.files.iter().map(|(name, sum)| (name.as_bytes(), *sum))), self.hash_of_entries]
+        [PackageHash::from_entries(self.files.iter().map(|(name, sum)| (name.as_bytes(), *sum))), self.hash_of_entries]
     }
 }
 
@@ -48,8 +48,8 @@ impl Unpacker<'_> {
     /// Hashes the archive's entries, and writes them to `folder` if one is given.
     pub(crate) fn read(&self, archive: &mut File, folder: Option<&Path>) -> Result<Contents, InstallError> {
         let mut zip = ZipArchive::new(&mut *archive).map_err(|error| self.invalid(error))?;
-        if zip.len() > PACKAGE_FILES {
-            return Err(self.invalid(format!("the archive contains more than {PACKAGE_FILES} files")));
+        if zip.len() > MAX_PACKAGE_FILES {
+            return Err(self.invalid(format!("the archive contains more than {MAX_PACKAGE_FILES} files")));
         }
         if let Some(folder) = folder {
             fs::create_dir(folder).map_err(InstallError::io(folder))?;
@@ -60,14 +60,15 @@ impl Unpacker<'_> {
             let mut entry = zip.by_index(index).map_err(|error| self.invalid(error))?;
             let given = entry.name_raw().to_vec();
             let is_directory = given.ends_with(b"/") || is_directory(entry.system(), entry.external_attributes());
-            let name = FileName::of_entry(&given, cfg!(windows));
+            let name = FileName::from_entry_name(&given, cfg!(windows));
             let Some(name) = name.filter(|name| is_directory || !name.as_bytes().is_empty()) else {
                 return Err(self.invalid(format!("invalid file name {:?}", String::from_utf8_lossy(&given))));
             };
-            let path = folder.map(|folder| name.below(folder));
+            let path = folder.map(|folder| name.to_path(folder));
             let sum = match &path {
                 Some(path) if !is_directory => {
-                    let mode = mode(entry.unix_mode(), executable::is_named(&name.to_string(), self.provider_type));
+                    let mode =
+                        mode(entry.unix_mode(), executable::is_provider_file(&name.to_string(), self.provider_type));
                     self.write(&mut entry, path, mode, &mut left)?
                 }
                 _ => self.copy(&mut entry, &mut io::sink(), Path::new(self.place), &mut left)?,
@@ -79,12 +80,12 @@ impl Unpacker<'_> {
             }
             entries.insert(given, sum);
         }
-        let hash_of_entries = self.hash_of_entries(archive, &entries)?;
+        let hash_of_entries = self.hash_entries(archive, &entries)?;
         Ok(Contents { files, hash_of_entries })
     }
 
     /// Terraform hashes a repeated name once per occurrence. `ZipArchive` hides repetitions, so this lists the names again.
-    fn hash_of_entries(&self, archive: &mut File, sums: &BTreeMap<Vec<u8>, Sum>) -> Result<PackageHash, InstallError> {
+    fn hash_entries(&self, archive: &mut File, sums: &BTreeMap<Vec<u8>, Sum>) -> Result<PackageHash, InstallError> {
         let mut directory = ZipIterable::try_new(archive, Config::default()).map_err(|error| self.invalid(error))?;
         let mut entries = Vec::new();
         for entry in directory.files().map_err(|error| self.invalid(error))? {
@@ -94,7 +95,7 @@ impl Unpacker<'_> {
                 .ok_or_else(|| self.invalid("the archive has conflicting lists of files"))?;
             entries.push((name.as_slice(), *sum));
         }
-        Ok(PackageHash::of_entries(entries))
+        Ok(PackageHash::from_entries(entries))
     }
 
     fn write(&self, entry: &mut impl Read, path: &Path, mode: u32, left: &mut u64) -> Result<Sum, InstallError> {
@@ -165,7 +166,7 @@ fn set_mode(_: &File, _: u32) -> io::Result<()> {
 }
 
 /// Hashes a file from the start.
-pub(crate) fn sum_of(file: &mut File) -> io::Result<Sum> {
+pub(crate) fn hash_file(file: &mut File) -> io::Result<Sum> {
     file.seek(SeekFrom::Start(0))?;
     let mut sum = Sha256::new();
     io::copy(file, &mut sum)?;

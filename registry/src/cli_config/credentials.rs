@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 pub(crate) use denobridge_download::Token;
 
 use super::document::Body;
-use crate::address::normal_hostname;
+use crate::address::normalize_hostname;
 use crate::environment::Environment;
 
 const PREFIX: &str = "TF_TOKEN_";
@@ -18,15 +18,15 @@ pub struct Tokens {
 
 impl Tokens {
     /// Returns the token for a normalized hostname.
-    pub(crate) fn of_host(&self, host: &str) -> Option<&Token> {
+    pub(crate) fn for_host(&self, host: &str) -> Option<&Token> {
         self.by_host.get(host)
     }
 
     /// Adds a file's tokens. As in OpenTofu, later files take precedence.
     pub(super) fn add_file(&mut self, body: &Body, file: &str) -> Result<(), String> {
-        for (host, block) in body.labelled("credentials") {
-            let host = normal_hostname(host).map_err(|reason| format!("invalid `credentials` block: {reason}"))?;
-            if let Some(token) = block.text("token")? {
+        for (host, block) in body.labelled_blocks("credentials") {
+            let host = normalize_hostname(host).map_err(|reason| format!("invalid `credentials` block: {reason}"))?;
+            if let Some(token) = block.string("token")? {
                 self.by_host.insert(host, Token::new(token, format!("the credentials block in {file}")));
             }
         }
@@ -36,7 +36,7 @@ impl Tokens {
     /// Adds tokens from variables, which take precedence over files. Invalid hostnames are ignored.
     pub(super) fn add_variables(&mut self, environment: &Environment) {
         for (name, token) in environment.with_prefix(PREFIX) {
-            if let Ok(host) = normal_hostname(&decode(name))
+            if let Ok(host) = normalize_hostname(&decode(name))
                 && !token.is_empty()
             {
                 self.by_host.insert(host, Token::new(token, format!("the variable {PREFIX}{name}")));
@@ -74,7 +74,7 @@ mod tests {
     }
 
     fn secret(tokens: &Tokens, host: &str) -> Option<String> {
-        tokens.of_host(host).map(|token| token.secret().to_owned())
+        tokens.for_host(host).map(|token| token.secret().to_owned())
     }
 
     #[test]
@@ -88,7 +88,7 @@ mod tests {
         assert_eq!(token_variable("my-host.example").as_deref(), Some("TF_TOKEN_my__host_example"));
         assert_eq!(token_variable("my-host.example:8443"), None);
         let none = tokens(&[("TF_TOKEN_", "t"), ("TF_TOKEN_a___b", "t"), ("TF_TOKEN_empty", "")], &[]);
-        assert!(none.of_host("empty").is_none());
+        assert!(none.for_host("empty").is_none());
     }
 
     #[test]

@@ -12,9 +12,9 @@ use super::hcl;
 /// A value.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Value {
-    Text(String),
+    String(String),
     Number(String),
-    Flag(bool),
+    Bool(bool),
     List(Vec<Value>),
     Body(Body),
     /// Occurs only in JSON.
@@ -53,17 +53,17 @@ pub(super) fn read(path: &Path, text: &str) -> Result<Body, String> {
 }
 
 /// The nesting limit, which prevents a stack overflow.
-const DEPTH: usize = 64;
+const MAX_DEPTH: usize = 64;
 
 fn from_json(json: serde_json::Value, depth: usize) -> Result<Value, String> {
-    if depth == DEPTH {
+    if depth == MAX_DEPTH {
         return Err("the configuration is nested too deeply".to_owned());
     }
     Ok(match json {
         serde_json::Value::Null => Value::Null,
-        serde_json::Value::Bool(flag) => Value::Flag(flag),
+        serde_json::Value::Bool(flag) => Value::Bool(flag),
         serde_json::Value::Number(number) => Value::Number(number.to_string()),
-        serde_json::Value::String(text) => Value::Text(text),
+        serde_json::Value::String(text) => Value::String(text),
         serde_json::Value::Array(values) => {
             let values = values.into_iter().map(|value| from_json(value, depth + 1));
             Value::List(values.collect::<Result<_, _>>()?)
@@ -89,7 +89,7 @@ impl Body {
     }
 
     /// Blocks with a name and one label: `name "label" { … }`, or nested as in JSON.
-    pub(super) fn labelled(&self, name: &str) -> Vec<(&str, &Body)> {
+    pub(super) fn labelled_blocks(&self, name: &str) -> Vec<(&str, &Body)> {
         let mut blocks = Vec::new();
         for item in self.items.iter().filter(|item| item.keys.first().is_some_and(|key| key == name)) {
             match item.keys.as_slice() {
@@ -110,10 +110,10 @@ impl Body {
     }
 
     /// Reads an optional string.
-    pub(super) fn text(&self, name: &str) -> Result<Option<&str>, String> {
+    pub(super) fn string(&self, name: &str) -> Result<Option<&str>, String> {
         match self.value(name) {
             None => Ok(None),
-            Some(Value::Text(text)) => Ok(Some(text)),
+            Some(Value::String(text)) => Ok(Some(text)),
             Some(_) => Err(format!("\"{name}\" must be a string")),
         }
     }
@@ -122,37 +122,37 @@ impl Body {
     pub(super) fn number(&self, name: &str) -> Result<Option<u32>, String> {
         let number = match self.value(name) {
             None => return Ok(None),
-            Some(Value::Number(number) | Value::Text(number)) => number.parse().ok(),
+            Some(Value::Number(number) | Value::String(number)) => number.parse().ok(),
             Some(_) => None,
         };
         number.map(Some).ok_or_else(|| format!("\"{name}\" must be an integer"))
     }
 
     /// Reads a list of strings, which is empty by default.
-    pub(super) fn texts(&self, name: &str) -> Result<Vec<&str>, String> {
+    pub(super) fn strings(&self, name: &str) -> Result<Vec<&str>, String> {
         let values = match self.value(name) {
             None => return Ok(Vec::new()),
             Some(Value::List(values)) => values,
             Some(_) => return Err(format!("\"{name}\" must be a list of strings")),
         };
-        let texts: Option<Vec<_>> = values.iter().map(Value::as_text).collect();
+        let texts: Option<Vec<_>> = values.iter().map(Value::as_str).collect();
         texts.ok_or_else(|| format!("\"{name}\" must be a list of strings"))
     }
 
     /// Reads a boolean, which is false by default.
-    pub(super) fn flag(&self, name: &str) -> Result<bool, String> {
+    pub(super) fn boolean(&self, name: &str) -> Result<bool, String> {
         match self.value(name) {
             None => Ok(false),
-            Some(Value::Flag(flag)) => Ok(*flag),
+            Some(Value::Bool(flag)) => Ok(*flag),
             Some(_) => Err(format!("\"{name}\" must be true or false")),
         }
     }
 }
 
 impl Value {
-    fn as_text(&self) -> Option<&str> {
+    fn as_str(&self) -> Option<&str> {
         match self {
-            Self::Text(text) => Some(text),
+            Self::String(text) => Some(text),
             _ => None,
         }
     }
@@ -171,9 +171,9 @@ impl Value {
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Text(text) => write!(f, "{text:?}"),
+            Self::String(text) => write!(f, "{text:?}"),
             Self::Number(number) => write!(f, "{number}"),
-            Self::Flag(flag) => write!(f, "{flag}"),
+            Self::Bool(flag) => write!(f, "{flag}"),
             Self::List(values) => {
                 let texts: Vec<_> = values.iter().map(ToString::to_string).collect();
                 write!(f, "[{}]", texts.join(", "))

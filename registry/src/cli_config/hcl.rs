@@ -11,7 +11,7 @@
 use super::document::{Body, Item, Value};
 
 /// The nesting limit, which prevents a stack overflow.
-const DEPTH: usize = 64;
+const MAX_DEPTH: usize = 64;
 
 /// Parses a file. Syntax errors include the line number.
 pub(super) fn parse(text: &str) -> Result<Body, String> {
@@ -27,7 +27,7 @@ struct Parser<'t> {
 }
 
 impl<'t> Parser<'t> {
-    fn fault<T>(&self, what: &str) -> Result<T, String> {
+    fn error<T>(&self, what: &str) -> Result<T, String> {
         Err(format!("line {}: {what}", self.line))
     }
 
@@ -47,7 +47,7 @@ impl<'t> Parser<'t> {
     }
 
     /// Skips whitespace and comments.
-    fn skip(&mut self) -> Result<(), String> {
+    fn skip_trivia(&mut self) -> Result<(), String> {
         loop {
             let blank =
                 self.rest.len() - self.rest.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}').len();
@@ -57,7 +57,7 @@ impl<'t> Parser<'t> {
             } else if self.rest.starts_with("/*") {
                 match self.rest.find("*/") {
                     Some(end) => self.take(end + 2),
-                    None => return self.fault("unterminated comment"),
+                    None => return self.error("unterminated comment"),
                 };
             } else {
                 return Ok(());
@@ -66,8 +66,8 @@ impl<'t> Parser<'t> {
     }
 
     fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T, String>) -> Result<T, String> {
-        if self.depth == DEPTH {
-            return self.fault("the configuration is nested too deeply");
+        if self.depth == MAX_DEPTH {
+            return self.error("the configuration is nested too deeply");
         }
         self.depth += 1;
         let value = read(self);
@@ -79,14 +79,14 @@ impl<'t> Parser<'t> {
     fn body(&mut self, end: Option<&str>) -> Result<Body, String> {
         let mut items = Vec::new();
         loop {
-            self.skip()?;
+            self.skip_trivia()?;
             match end {
                 Some(end) if self.accept(end) => return Ok(Body { items }),
                 None if self.rest.is_empty() => return Ok(Body { items }),
-                Some(_) if self.rest.is_empty() => return self.fault("unclosed block"),
+                Some(_) if self.rest.is_empty() => return self.error("unclosed block"),
                 _ => items.push(self.item()?),
             }
-            self.skip()?;
+            self.skip_trivia()?;
             self.accept(",");
         }
     }
@@ -95,9 +95,9 @@ impl<'t> Parser<'t> {
         let line = self.line;
         let mut keys = Vec::new();
         loop {
-            self.skip()?;
+            self.skip_trivia()?;
             if self.accept("=") {
-                self.skip()?;
+                self.skip_trivia()?;
                 break;
             }
             if self.rest.starts_with('{') && !keys.is_empty() {
@@ -106,7 +106,7 @@ impl<'t> Parser<'t> {
             keys.push(self.key()?);
         }
         if keys.is_empty() {
-            return self.fault("expected a name before \"=\"");
+            return self.error("expected a name before \"=\"");
         }
         Ok(Item { keys, line, value: self.value()? })
     }
@@ -126,8 +126,8 @@ impl<'t> Parser<'t> {
 
     fn unexpected<T>(&self, wanted: &str) -> Result<T, String> {
         match self.rest.chars().next() {
-            Some(found) => self.fault(&format!("expected {wanted}, found {found:?}")),
-            None => self.fault(&format!("expected {wanted}, found the end of the file")),
+            Some(found) => self.error(&format!("expected {wanted}, found {found:?}")),
+            None => self.error(&format!("expected {wanted}, found the end of the file")),
         }
     }
 
@@ -139,31 +139,31 @@ impl<'t> Parser<'t> {
             return self.nested(Self::list).map(Value::List);
         }
         if self.rest.starts_with('"') {
-            return self.string().map(Value::Text);
+            return self.string().map(Value::String);
         }
         if self.rest.starts_with("<<") {
-            return self.heredoc().map(Value::Text);
+            return self.heredoc().map(Value::String);
         }
         match self.word() {
             "" => self.unexpected("a value"),
-            "true" => Ok(Value::Flag(true)),
-            "false" => Ok(Value::Flag(false)),
+            "true" => Ok(Value::Bool(true)),
+            "false" => Ok(Value::Bool(false)),
             number if number.starts_with(|c: char| c.is_ascii_digit() || c == '-') => {
                 Ok(Value::Number(number.to_owned()))
             }
-            word => self.fault(&format!("invalid value {word:?}; strings must be quoted")),
+            word => self.error(&format!("invalid value {word:?}; strings must be quoted")),
         }
     }
 
     fn list(&mut self) -> Result<Vec<Value>, String> {
         let mut values = Vec::new();
         loop {
-            self.skip()?;
+            self.skip_trivia()?;
             if self.accept("]") {
                 return Ok(values);
             }
             values.push(self.value()?);
-            self.skip()?;
+            self.skip_trivia()?;
             if !self.accept(",") && !self.rest.starts_with(']') {
                 return self.unexpected("\",\" or \"]\"");
             }
@@ -184,14 +184,14 @@ impl<'t> Parser<'t> {
                 return Ok(text);
             }
             if !self.accept("\\") {
-                return self.fault("unterminated string");
+                return self.error("unterminated string");
             }
-            text.push(self.escaped()?);
+            text.push(self.escape_sequence()?);
         }
     }
 
-    fn escaped(&mut self) -> Result<char, String> {
-        let Some(sign) = self.rest.chars().next() else { return self.fault("unterminated string") };
+    fn escape_sequence(&mut self) -> Result<char, String> {
+        let Some(sign) = self.rest.chars().next() else { return self.error("unterminated string") };
         self.take(sign.len_utf8());
         let digits = match sign {
             'n' => return Ok('\n'),
@@ -201,7 +201,7 @@ impl<'t> Parser<'t> {
             'x' => 2,
             'u' => 4,
             'U' => 8,
-            _ => return self.fault(&format!("invalid escape sequence \\{sign}")),
+            _ => return self.error(&format!("invalid escape sequence \\{sign}")),
         };
         let code = self.rest.get(..digits).and_then(|digits| u32::from_str_radix(digits, 16).ok());
         match code.and_then(char::from_u32) {
@@ -209,7 +209,7 @@ impl<'t> Parser<'t> {
                 self.take(digits);
                 Ok(letter)
             }
-            None => self.fault(&format!("\\{sign} requires {digits} hexadecimal digits")),
+            None => self.error(&format!("\\{sign} requires {digits} hexadecimal digits")),
         }
     }
 
@@ -217,12 +217,12 @@ impl<'t> Parser<'t> {
     fn heredoc(&mut self) -> Result<String, String> {
         self.take(2);
         let is_indented = self.accept("-");
-        let Some(end_of_line) = self.rest.find('\n') else { return self.fault("unterminated heredoc") };
+        let Some(end_of_line) = self.rest.find('\n') else { return self.error("unterminated heredoc") };
         let mark = self.take(end_of_line + 1).trim();
         let mut lines = Vec::new();
         loop {
             if self.rest.is_empty() {
-                return self.fault(&format!("unterminated heredoc: expected {mark:?}"));
+                return self.error(&format!("unterminated heredoc: expected {mark:?}"));
             }
             let line = self.take(self.rest.find('\n').map_or(self.rest.len(), |at| at + 1));
             if line.trim() == mark {

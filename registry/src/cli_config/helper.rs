@@ -25,7 +25,7 @@ use crate::version::parse_version;
 const PREFIX: &str = "terraform-credentials-";
 
 /// How much of a helper's error is shown, in characters.
-const SHOWN: usize = 500;
+const MAX_ERROR_CHARS: usize = 500;
 
 /// A credentials helper and its cached responses.
 #[derive(Clone, Debug)]
@@ -50,8 +50,9 @@ impl Helper {
         let program_name = format!("{PREFIX}{name}{}", std::env::consts::EXE_SUFFIX);
         let folders = helper_folders(environment);
         let files = folders.iter().rev().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
-        let programs =
-            files.filter_map(|path| Some((version_of(&path, name)?, path))).filter(|(_, path)| path.is_file());
+        let programs = files
+            .filter_map(|path| Some((parse_helper_version(&path, name)?, path)))
+            .filter(|(_, path)| path.is_file());
         let Some((_, program)) = programs.max_by(|(one, _), (other, _)| one.cmp(other)) else {
             let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();
             return Err(format!(
@@ -64,12 +65,12 @@ impl Helper {
     }
 
     /// The token for a host, if the helper knows one.
-    pub(super) async fn token_of(&self, host: &str, limit: Duration) -> Result<Option<Token>, ConfigurationError> {
+    pub(super) async fn token_for(&self, host: &str, limit: Duration) -> Result<Option<Token>, ConfigurationError> {
         let mut said = self.said.lock().await;
         if let Some(token) = said.get(host) {
             return Ok(token.clone());
         }
-        let token = self.ask(host, limit).await.map_err(|reason| {
+        let token = self.request_token(host, limit).await.map_err(|reason| {
             let place = format!("the credentials_helper {:?} in {}", self.name, self.file);
             ConfigurationError::new(place, format!("{} {reason} (requested host: {host})", self.program.display()))
         })?;
@@ -78,14 +79,14 @@ impl Helper {
     }
 
     /// Runs the helper. Errors never quote its stdout, which may contain a token.
-    async fn ask(&self, host: &str, limit: Duration) -> Result<Option<Token>, String> {
+    async fn request_token(&self, host: &str, limit: Duration) -> Result<Option<Token>, String> {
         let ascii = idna::domain_to_ascii(host).unwrap_or_else(|_| host.to_owned());
         let mut command = Command::new(&self.program);
         command.args(&self.arguments).args(["get", &ascii]);
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-        let output = finished(command.output(), limit).await?;
+        let output = wait_for_output(command.output(), limit).await?;
         if !output.status.success() {
-            return Err(failure(&output));
+            return Err(describe_failure(&output));
         }
         let answer: Map<String, Value> =
             serde_json::from_slice(&output.stdout).map_err(|_| "did not print a JSON object".to_owned())?;
@@ -101,7 +102,7 @@ impl Helper {
 }
 
 /// The version in `terraform-credentials-NAME[_vVERSION[_xPROTOCOL]][.exe]`, or `None` if the file is not this helper.
-fn version_of(path: &Path, name: &str) -> Option<Version> {
+fn parse_helper_version(path: &Path, name: &str) -> Option<Version> {
     let stem = path.file_name()?.to_str()?.strip_prefix(PREFIX)?.to_lowercase();
     match stem.strip_suffix(".exe").unwrap_or(&stem).strip_prefix(&name.to_lowercase())? {
         "" => Some(Version::new(0, 0, 0)),
@@ -110,14 +111,17 @@ fn version_of(path: &Path, name: &str) -> Option<Version> {
 }
 
 /// Waits for a helper program. The error is the predicate of a sentence about that program.
-pub(super) async fn finished(run: impl Future<Output = io::Result<Output>>, limit: Duration) -> Result<Output, String> {
+pub(super) async fn wait_for_output(
+    run: impl Future<Output = io::Result<Output>>,
+    limit: Duration,
+) -> Result<Output, String> {
     let late = |_| format!("timed out after {}s (limit set by {REQUEST_TIMEOUT})", limit.as_secs_f32());
     tokio::time::timeout(limit, run).await.map_err(late)?.map_err(|error| format!("failed to start: {error}"))
 }
 
 /// Describes a helper's unsuccessful exit.
-pub(super) fn failure(output: &Output) -> String {
-    let message: String = String::from_utf8_lossy(&output.stderr).trim().chars().take(SHOWN).collect();
+pub(super) fn describe_failure(output: &Output) -> String {
+    let message: String = String::from_utf8_lossy(&output.stderr).trim().chars().take(MAX_ERROR_CHARS).collect();
     format!("failed with {}: {message}", output.status)
 }
 
@@ -145,7 +149,7 @@ mod tests {
         let mut tokens = Vec::new();
         for host in ["known.example", "other.example", "known.example", "other.example"] {
             tokens.push(
-                helper.token_of(host, Duration::from_secs(60)).await.unwrap().map(|token| token.secret().to_owned()),
+                helper.token_for(host, Duration::from_secs(60)).await.unwrap().map(|token| token.secret().to_owned()),
             );
         }
         assert_eq!(tokens, [Some("hunter2".to_owned()), None, Some("hunter2".to_owned()), None]);
@@ -159,7 +163,7 @@ mod tests {
         for script in ["echo 'no such user' >&2; exit 3", "echo hunter2", r#"echo '{"token": 7}'"#, "exec sleep 60"] {
             let home = tempfile::tempdir().unwrap();
             let limit = Duration::from_millis(if script.contains("sleep") { 200 } else { 60_000 });
-            let error = helper(home.path(), script).token_of("a.example", limit).await.unwrap_err().to_string();
+            let error = helper(home.path(), script).token_for("a.example", limit).await.unwrap_err().to_string();
             told.push_str(&error.replace(home.path().to_str().unwrap(), "HOME"));
             told.push('\n');
         }

@@ -8,7 +8,7 @@ use reqwest::Url;
 
 use super::document::{Body, Item, Value};
 use super::oci::RepositoryTemplate;
-use crate::address::{DEFAULT_HOST, ProviderAddress, normal_hostname, normal_part};
+use crate::address::{DEFAULT_HOST, ProviderAddress, normalize_hostname, normalize_part};
 use crate::environment::Environment;
 
 /// A parsed `provider_installation` block.
@@ -23,14 +23,14 @@ pub(crate) struct Installation {
 /// An installation method and the providers that it applies to.
 #[derive(Clone, Debug)]
 pub(crate) struct Method {
-    pub(crate) place: Place,
+    pub(crate) place: MethodKind,
     include: Vec<Pattern>,
     exclude: Vec<Pattern>,
 }
 
 /// A source of providers.
 #[derive(Clone, Debug)]
-pub(crate) enum Place {
+pub(crate) enum MethodKind {
     /// The registry in the provider's address.
     Direct { download_retries: Option<u32> },
     /// A network mirror.
@@ -43,8 +43,8 @@ pub(crate) enum Place {
 
 impl Method {
     /// Whether the method applies to a provider. `exclude` takes precedence over `include`.
-    pub(crate) fn serves(&self, address: &ProviderAddress) -> bool {
-        let any_fits = |patterns: &[Pattern]| patterns.iter().any(|pattern| pattern.fits(address));
+    pub(crate) fn applies_to(&self, address: &ProviderAddress) -> bool {
+        let any_fits = |patterns: &[Pattern]| patterns.iter().any(|pattern| pattern.matches(address));
         !any_fits(&self.exclude) && (self.include.is_empty() || any_fits(&self.include))
     }
 }
@@ -67,9 +67,9 @@ impl Pattern {
             [hostname, namespace, provider_type] => (*hostname, *namespace, *provider_type),
             _ => return Err(fault("expected [HOSTNAME/]NAMESPACE/TYPE".to_owned())),
         };
-        let part = |given: &str, what| (given != "*").then(|| normal_part(given, what)).transpose();
+        let part = |given: &str, what| (given != "*").then(|| normalize_part(given, what)).transpose();
         let pattern = Self {
-            hostname: (hostname != "*").then(|| normal_hostname(hostname)).transpose().map_err(fault)?,
+            hostname: (hostname != "*").then(|| normalize_hostname(hostname)).transpose().map_err(fault)?,
             namespace: part(namespace, "namespace").map_err(fault)?,
             provider_type: part(provider_type, "type").map_err(fault)?,
         };
@@ -82,7 +82,7 @@ impl Pattern {
         }
     }
 
-    fn fits(&self, address: &ProviderAddress) -> bool {
+    fn matches(&self, address: &ProviderAddress) -> bool {
         let fits = |pattern: &Option<String>, part: &str| pattern.as_deref().is_none_or(|pattern| pattern == part);
         fits(&self.hostname, &address.hostname)
             && fits(&self.namespace, &address.namespace)
@@ -124,19 +124,21 @@ fn methods(item: &Item) -> Result<Vec<(&str, &Body)>, String> {
 }
 
 fn method(kind: &str, block: &Body, environment: &Environment) -> Result<Method, String> {
-    let patterns = |name| block.texts(name)?.into_iter().map(Pattern::parse).collect::<Result<Vec<_>, String>>();
-    let required = |name| block.text(name)?.ok_or_else(|| format!("{kind} requires {name:?}"));
+    let patterns = |name| block.strings(name)?.into_iter().map(Pattern::parse).collect::<Result<Vec<_>, String>>();
+    let required = |name| block.string(name)?.ok_or_else(|| format!("{kind} requires {name:?}"));
     let place = match kind {
-        "direct" => Place::Direct { download_retries: block.number("download_retry_count")? },
-        "network_mirror" => Place::NetworkMirror {
+        "direct" => MethodKind::Direct { download_retries: block.number("download_retry_count")? },
+        "network_mirror" => MethodKind::NetworkMirror {
             url: mirror_url(required("url")?)?,
             download_retries: block.number("download_retry_count")?,
-            trusts_all_hashes: block.flag("trust_all_hashes")?,
+            trusts_all_hashes: block.boolean("trust_all_hashes")?,
         },
-        "filesystem_mirror" => Place::FilesystemMirror { folder: environment.resolve(required("path")?) },
+        "filesystem_mirror" => MethodKind::FilesystemMirror { folder: environment.resolve(required("path")?) },
         "oci_mirror" => {
-            let text = block.text("repository_template")?.unwrap_or_default().to_owned();
-            Place::OciMirror { template: RepositoryTemplate { text, is_fixed: fixed_parts(&patterns("include")?) } }
+            let text = block.string("repository_template")?.unwrap_or_default().to_owned();
+            MethodKind::OciMirror {
+                template: RepositoryTemplate { text, is_fixed: fixed_parts(&patterns("include")?) },
+            }
         }
         _ => return Err(format!("unknown installation method {kind:?}")),
     };
@@ -171,7 +173,7 @@ fn mirror_url(text: &str) -> Result<Url, String> {
 
 fn dev_overrides(block: &Body, environment: &Environment) -> Result<DevOverrides, String> {
     let entry = |item: &Item| match (item.keys.as_slice(), &item.value) {
-        ([address], Value::Text(folder)) => {
+        ([address], Value::String(folder)) => {
             let address = ProviderAddress::parse(address).map_err(|error| error.to_string())?;
             Ok((address, environment.resolve(folder)))
         }
@@ -191,9 +193,9 @@ mod tests {
         read(body.blocks("provider_installation")[0], "x", &Environment::new([], "/work"))
     }
 
-    fn serves(method: &str, address: &str) -> bool {
+    fn method_applies(method: &str, address: &str) -> bool {
         let (read, _) = installation(&format!("provider_installation {{ direct {{ {method} }} }}")).unwrap();
-        read.methods[0].serves(&ProviderAddress::parse(address).unwrap())
+        read.methods[0].applies_to(&ProviderAddress::parse(address).unwrap())
     }
 
     #[test]
@@ -209,7 +211,7 @@ mod tests {
             (r#"include = ["a/b"] exclude = ["a/*"]"#, "a/b", false),
             (r#"exclude = ["a/*"]"#, "c/b", true),
         ] {
-            assert_eq!(serves(method, address), fits, "{method} {address}");
+            assert_eq!(method_applies(method, address), fits, "{method} {address}");
         }
     }
 

@@ -21,17 +21,17 @@ pub(super) fn locations(environment: &Environment) -> Locations {
     if named.is_some() {
         return Locations { named, ..Locations::default() };
     }
-    let (file, folder) = if cfg!(windows) { on_windows(environment) } else { on_unix(environment) };
+    let (file, folder) = if cfg!(windows) { windows_locations(environment) } else { unix_locations(environment) };
     Locations { named: None, file, folder }
 }
 
-fn on_windows(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
+fn windows_locations(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
     let Some(folder) = environment.folder("APPDATA") else { return (None, None) };
     let file = [folder.join("tofu.rc"), folder.join("terraform.rc")].into_iter().find(|file| file.exists());
     (file, Some(folder.join("terraform.d")))
 }
 
-fn on_unix(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
+fn unix_locations(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
     let Some(home) = environment.home() else { return (None, None) };
     let xdg = environment.folder("XDG_CONFIG_HOME").map(|folder| folder.join("opentofu"));
     let files =

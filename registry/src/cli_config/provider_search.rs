@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use denobridge_process::files::without_dots;
 use denobridge_process::user_file;
 
-use super::{CliConfiguration, ConfigurationError, Place, files_in, locate};
+use super::{CliConfiguration, ConfigurationError, MethodKind, files_in, locate};
 use crate::address::{DEFAULT_HOST, ProviderAddress};
 use crate::environment::Environment;
 
@@ -55,23 +55,23 @@ impl ProviderSearch {
     #[must_use]
     pub fn dev_override(&self, address: &ProviderAddress) -> Option<&Path> {
         let overrides = &self.configuration.dev_overrides;
-        overrides.get(address).or_else(|| overrides.get(&self.shortened(address)?)).map(PathBuf::as_path)
+        overrides.get(address).or_else(|| overrides.get(&self.resolve_shorthand(address)?)).map(PathBuf::as_path)
     }
 
     /// Whether the tool searches `implied_mirror`, one of its implied local mirrors, for a provider.
     #[must_use]
     pub fn searches(&self, implied_mirror: &Path, address: &ProviderAddress) -> bool {
         let Some(installation) = &self.configuration.installation else { return true };
-        let shortened = self.shortened(address);
+        let shortened = self.resolve_shorthand(address);
         installation.methods.iter().any(|method| {
-            matches!(&method.place, Place::FilesystemMirror { folder } if without_dots(folder) == without_dots(implied_mirror))
-                && (method.serves(address) || shortened.as_ref().is_some_and(|address| method.serves(address)))
+            matches!(&method.place, MethodKind::FilesystemMirror { folder } if without_dots(folder) == without_dots(implied_mirror))
+                && (method.applies_to(address) || shortened.as_ref().is_some_and(|address| method.applies_to(address)))
         })
     }
 
     /// The parser completes `NAMESPACE/TYPE` with OpenTofu's registry. If the file spells `address` that way, returns the
     /// parser's result.
-    fn shortened(&self, address: &ProviderAddress) -> Option<ProviderAddress> {
+    fn resolve_shorthand(&self, address: &ProviderAddress) -> Option<ProviderAddress> {
         let text = user_file::read_text(self.installation_file()?).ok()?.to_lowercase();
         let is_short = address.hostname == self.default_host && text.contains(&format!("\"{}/", address.namespace));
         is_short.then(|| ProviderAddress { hostname: DEFAULT_HOST.to_owned(), ..address.clone() })

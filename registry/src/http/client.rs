@@ -10,7 +10,7 @@ use super::netrc;
 use crate::cli_config::ConfigurationError;
 use crate::environment::Environment;
 use crate::error::InstallError;
-use crate::limits::{DOCUMENT_BYTES, DOWNLOAD_TIMEOUT, Limits, PACKAGE_BYTES, REQUEST_TIMEOUT};
+use crate::limits::{DOWNLOAD_TIMEOUT, Limits, MAX_DOCUMENT_BYTES, PACKAGE_BYTES, REQUEST_TIMEOUT};
 
 /// The Terraform version to report. Registries reject clients that look too old.
 const TERRAFORM_VERSION: &str = "1.11.4";
@@ -35,7 +35,7 @@ impl Http {
     /// Reads a JSON or text document.
     pub(crate) async fn document(&self, url: &Url, access: &Access) -> Result<Document, FetchError> {
         let limits = download::Limits {
-            max_bytes: Some(DOCUMENT_BYTES),
+            max_bytes: Some(MAX_DOCUMENT_BYTES),
             size_setting: None,
             timeout: Some(self.limits.request_timeout),
             timeout_setting: Some(REQUEST_TIMEOUT),

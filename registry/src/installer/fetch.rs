@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::{InstalledProvider, Installer, Kept, Requirement, blocking, is_recorded};
+use super::{CacheLookup, InstalledProvider, Installer, Requirement, matches_recorded, run_blocking};
 use crate::address::ProviderAddress;
-use crate::cache::{Entry, Lock, Record, Unpacker, sum_of, unpacked};
+use crate::cache::{Entry, Lock, Record, Unpacker, hash_file, unpacked_path};
 use crate::error::InstallError;
 use crate::executable;
 use crate::hashes::PackageHash;
@@ -24,7 +24,7 @@ pub(super) fn from_entry(
     record: &Record,
 ) -> Result<InstalledProvider, InstallError> {
     let folder = entry.folder();
-    let path = executable::required(&folder, &address.provider_type, &folder.display().to_string())?;
+    let path = executable::find_required(&folder, &address.provider_type, &folder.display().to_string())?;
     let hashes: BTreeSet<_> = record.hashes.iter().copied().chain(record.own_hashes()).collect();
     Ok(InstalledProvider { path, version: version.clone(), hashes: hashes.into_iter().collect(), warnings: Vec::new() })
 }
@@ -37,17 +37,17 @@ impl Installer {
         package: Package,
     ) -> Result<InstalledProvider, InstallError> {
         if let Content::Folder(folder) = package.content {
-            return self.foreign_folder(requirement, &package.version, folder, package.warnings).await;
+            return self.use_external_folder(requirement, &package.version, folder, package.warnings).await;
         }
         let entry = self.cache.entry(&requirement.address, &package.version);
         let lock = entry.lock(&self.configuration.limits).await?;
         // The previous lock holder may have installed this version.
-        if let Kept::Good(installed) = self.kept(requirement, &package.version).await? {
+        if let CacheLookup::Hit(installed) = self.lookup_cached(requirement, &package.version).await? {
             return Ok(InstalledProvider { warnings: package.warnings, ..installed });
         }
         let staging = entry.staging(&lock)?;
         let archive = self.local_archive(&package.content, staging.path()).await?;
-        let work = Unpacking {
+        let work = PendingArchive {
             requirement: requirement.clone(),
             package,
             entry,
@@ -55,7 +55,7 @@ impl Installer {
             limits: self.configuration.limits.clone(),
         };
         // The task owns the folder and the lock, because it continues if the caller is cancelled.
-        blocking(move || work.run(staging.path(), &lock)).await
+        run_blocking(move || work.run(staging.path(), &lock)).await
     }
 
     /// Returns the path of an archive, after downloading it to `folder` if it is remote.
@@ -73,11 +73,11 @@ impl Installer {
     /// Computes the `h1:` hash of an external folder.
     pub(super) async fn hash_folder(&self, folder: PathBuf) -> Result<PackageHash, InstallError> {
         let cache = self.cache.clone();
-        blocking(move || cache.hash_of_foreign(&folder)).await
+        run_blocking(move || cache.hash_external_folder(&folder)).await
     }
 
     /// Uses an external folder in place, because its owner may change it.
-    pub(super) async fn foreign_folder(
+    pub(super) async fn use_external_folder(
         &self,
         requirement: &Requirement,
         version: &Version,
@@ -85,7 +85,7 @@ impl Installer {
         warnings: Vec<String>,
     ) -> Result<InstalledProvider, InstallError> {
         let address = &requirement.address;
-        let path = executable::required(&folder, &address.provider_type, &folder.display().to_string())?;
+        let path = executable::find_required(&folder, &address.provider_type, &folder.display().to_string())?;
         if self.hash_only_to_verify && requirement.recorded.is_empty() {
             return Ok(InstalledProvider { path, version: version.clone(), hashes: Vec::new(), warnings });
         }
@@ -97,7 +97,7 @@ impl Installer {
 }
 
 /// A local archive that still has to be verified and unpacked.
-struct Unpacking {
+struct PendingArchive {
     requirement: Requirement,
     package: Package,
     entry: Entry,
@@ -105,14 +105,14 @@ struct Unpacking {
     limits: Limits,
 }
 
-impl Unpacking {
+impl PendingArchive {
     fn run(self, staging: &Path, lock: &Lock) -> Result<InstalledProvider, InstallError> {
         let Requirement { address, .. } = &self.requirement;
         let Package { version, warnings, .. } = &self.package;
-        let place = self.package.content.place();
+        let place = self.package.content.location();
         // Open the archive once, so that the verified file is the one unpacked.
         let mut archive = File::open(&self.archive).map_err(InstallError::io(&self.archive))?;
-        let sum = PackageHash::Archive(sum_of(&mut archive).map_err(InstallError::io(&self.archive))?);
+        let sum = PackageHash::Archive(hash_file(&mut archive).map_err(InstallError::io(&self.archive))?);
         self.check_archive(sum, &place)?;
         let unpacker =
             Unpacker { place: &place, provider_type: &address.provider_type, max_bytes: self.limits.package_bytes };
@@ -121,8 +121,8 @@ impl Unpacking {
         record.hashes = self.package.hashes.clone();
         record.covers_all_platforms = self.package.covers_all_platforms;
         self.check_content(&record, &place)?;
-        executable::required(&unpacked(staging), &address.provider_type, &place)?;
-        self.entry.put(staging, &record, lock)?;
+        executable::find_required(&unpacked_path(staging), &address.provider_type, &place)?;
+        self.entry.commit(staging, &record, lock)?;
         let installed = from_entry(address, version, &self.entry, &record)?;
         Ok(InstalledProvider { warnings: warnings.clone(), ..installed })
     }
@@ -133,7 +133,7 @@ impl Unpacking {
             !hashes.is_empty() && hashes.iter().all(|hash| matches!(hash, PackageHash::Archive(_)))
         };
         if are_all_archives(&self.package.required) && !self.package.required.contains(&sum) {
-            return Err(self.wrong(sum, place));
+            return Err(self.mismatch_error(sum, place));
         }
         if are_all_archives(&self.requirement.recorded) {
             check_recorded(&self.requirement, &self.package.version, place, &[sum])?;
@@ -145,12 +145,12 @@ impl Unpacking {
         let own = record.matching_hashes();
         let required = &self.package.required;
         if !required.is_empty() && !required.iter().any(|hash| own.contains(hash)) {
-            return Err(self.wrong(record.hash_of_files(), place));
+            return Err(self.mismatch_error(record.content_hash(), place));
         }
         check_recorded(&self.requirement, &self.package.version, place, &own)
     }
 
-    fn wrong(&self, found: PackageHash, place: &str) -> InstallError {
+    fn mismatch_error(&self, found: PackageHash, place: &str) -> InstallError {
         let expected: Vec<_> = self.package.required.iter().map(ToString::to_string).collect();
         InstallError::Unverified {
             address: self.requirement.address.clone(),
@@ -167,7 +167,7 @@ fn check_recorded(
     place: &str,
     found: &[PackageHash],
 ) -> Result<(), InstallError> {
-    if is_recorded(requirement, found) {
+    if matches_recorded(requirement, found) {
         return Ok(());
     }
     Err(InstallError::NotAsRecorded {

@@ -13,9 +13,9 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::{InstalledProvider, Installer, Requirement, blocking, is_recorded};
+use super::{InstalledProvider, Installer, Requirement, matches_recorded, run_blocking};
 use crate::address::ProviderAddress;
-use crate::cache::{Unpacker, sum_of, unpacked};
+use crate::cache::{Unpacker, hash_file, unpacked_path};
 use crate::error::InstallError;
 use crate::executable;
 use crate::hashes::PackageHash;
@@ -120,7 +120,7 @@ impl Installer {
         }
         if platforms.is_empty() && !self.cache.is_for_other_platform(requirement) {
             match self.resolve(requirement).await {
-                Err(error) if !self.was_recorded_elsewhere(requirement, &error).await => return Err(error),
+                Err(error) if !self.is_other_platform_mismatch(requirement, &error).await => return Err(error),
                 Err(_) => self.cache.mark_for_other_platform(requirement),
                 installed => return installed,
             }
@@ -136,7 +136,7 @@ impl Installer {
     }
 
     /// Whether `error` is a mismatch with hashes that belong to another platform's package.
-    async fn was_recorded_elsewhere(&self, requirement: &Requirement, error: &InstallError) -> bool {
+    async fn is_other_platform_mismatch(&self, requirement: &Requirement, error: &InstallError) -> bool {
         let InstallError::NotAsRecorded { address, version, recorded, .. } = error else { return false };
         // One package has at most one hash in each scheme.
         let archives = archive_count(recorded);
@@ -149,7 +149,7 @@ impl Installer {
         for source in sources.iter().filter(|source| requirement.may_use(source)) {
             for platform in self.other_platforms() {
                 match source.package(address, version, &platform).await {
-                    Ok(Some(package)) if self.is_foreign_match(requirement, &package).await.unwrap_or(false) => {
+                    Ok(Some(package)) if self.matches_other_platform(requirement, &package).await.unwrap_or(false) => {
                         return true;
                     }
                     Err(error) if error.is_unreachable() => break,
@@ -162,14 +162,14 @@ impl Installer {
 
     /// Whether a package matches the recorded hashes and is not built for this platform. The second check stops a source
     /// from replacing this platform's package and listing the original under another platform.
-    async fn is_foreign_match(&self, requirement: &Requirement, package: &Package) -> Result<bool, InstallError> {
+    async fn matches_other_platform(&self, requirement: &Requirement, package: &Package) -> Result<bool, InstallError> {
         let address = &requirement.address;
         let is_comparable = archive_count(&requirement.recorded) > 0 && archive_count(&package.required) > 0;
-        if is_comparable && !is_recorded(requirement, &package.required) {
+        if is_comparable && !matches_recorded(requirement, &package.required) {
             return Ok(false);
         }
         let scratch = tempfile::tempdir().map_err(InstallError::io(std::env::temp_dir()))?;
-        let files = unpacked(scratch.path());
+        let files = unpacked_path(scratch.path());
         let (hashes, folder) = match &package.content {
             Content::Folder(folder) => (vec![self.hash_folder(folder.clone()).await?], folder),
             content => {
@@ -177,9 +177,9 @@ impl Installer {
                 (self.hash_archive(address, archive, Some(&files)).await?, &files)
             }
         };
-        let program = executable::required(folder, &address.provider_type, &package.content.place())?;
-        let is_native = self.platform.is_target_of(&program).map_err(InstallError::io(&program))?;
-        Ok(is_recorded(requirement, &hashes) && !is_native)
+        let program = executable::find_required(folder, &address.provider_type, &package.content.location())?;
+        let is_native = self.platform.matches_executable(&program).map_err(InstallError::io(&program))?;
+        Ok(matches_recorded(requirement, &hashes) && !is_native)
     }
 
     /// Computes all hashes of an archive, and unpacks it if `folder` is given.
@@ -191,9 +191,9 @@ impl Installer {
     ) -> Result<Vec<PackageHash>, InstallError> {
         let (provider_type, folder) = (address.provider_type.clone(), folder.map(Path::to_owned));
         let max_bytes = self.configuration.limits.package_bytes;
-        blocking(move || {
+        run_blocking(move || {
             let mut archive = File::open(&path).map_err(InstallError::io(&path))?;
-            let mut hashes = vec![PackageHash::Archive(sum_of(&mut archive).map_err(InstallError::io(&path))?)];
+            let mut hashes = vec![PackageHash::Archive(hash_file(&mut archive).map_err(InstallError::io(&path))?)];
             let unpacker = Unpacker { place: &path.display().to_string(), provider_type: &provider_type, max_bytes };
             hashes.extend(unpacker.read(&mut archive, folder.as_deref())?.hashes());
             Ok(hashes)

@@ -11,13 +11,13 @@ const HEADER_BYTES: u64 = 4096;
 
 impl Platform {
     /// Whether the file is an ELF, Mach-O or PE executable for this platform. Scripts belong to no platform.
-    pub(crate) fn is_target_of(&self, executable: &Path) -> io::Result<bool> {
+    pub(crate) fn matches_executable(&self, executable: &Path) -> io::Result<bool> {
         let mut header = Vec::new();
         File::open(executable)?.take(HEADER_BYTES).read_to_end(&mut header)?;
-        Ok(self.is_target_in(&header))
+        Ok(self.matches_header(&header))
     }
 
-    fn is_target_in(&self, header: &[u8]) -> bool {
+    fn matches_header(&self, header: &[u8]) -> bool {
         let number = |at: usize| Some(u16::from_le_bytes(*header.get(at..)?.first_chunk()?));
         // The machine type in the header, and that format's codes for amd64 and arm64.
         let (machine, amd64, arm64) = match (self.system.as_str(), header) {
@@ -56,9 +56,9 @@ mod tests {
         for (name, _) in &headers {
             let platform = Platform::parse(name).unwrap();
             for (target, header) in &headers {
-                assert_eq!(platform.is_target_in(header), name == target, "{target} on {name}");
+                assert_eq!(platform.matches_header(header), name == target, "{target} on {name}");
             }
-            assert!(!platform.is_target_in(b"#!/bin/sh\n") && !platform.is_target_in(b"MZ"));
+            assert!(!platform.matches_header(b"#!/bin/sh\n") && !platform.matches_header(b"MZ"));
         }
     }
 }

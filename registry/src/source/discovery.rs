@@ -8,7 +8,7 @@ use denobridge_core::url::redact_url;
 use reqwest::Url;
 use serde_json::Value;
 
-use super::{answer, parse};
+use super::{parse, response_error};
 use crate::cli_config::{CliConfiguration, Token};
 use crate::error::InstallError;
 use crate::http::{Access, Http};
@@ -34,7 +34,7 @@ pub(super) async fn discover(
     let base = Url::parse(&format!("https://{host}/.well-known/terraform.json"));
     let asked = base.map_err(|error| InstallError::Answer { place: host.to_owned(), reason: error.to_string() })?;
     let mut access = Access::default();
-    let token = configuration.token_of(host).await?;
+    let token = configuration.token_for(host).await?;
     access.grant(&asked, token.as_ref());
     if let Some(configured) = configuration.registries.get(host) {
         let place = "its `host` block in the CLI configuration".to_owned();
@@ -44,7 +44,7 @@ pub(super) async fn discover(
         return Ok(Service { url, access });
     }
     let no_registry =
-        |place: &Url| InstallError::NoRegistry { host: host.to_owned(), place: crate::http::shown(place) };
+        |place: &Url| InstallError::NoRegistry { host: host.to_owned(), place: crate::http::display_url(place) };
     let document = match http.json(&asked, &access).await {
         Err(error) if error.status() == Some(404) => return Err(no_registry(&asked)),
         document => document?,
@@ -54,24 +54,24 @@ pub(super) async fn discover(
     let url = service_url(&document.url, service)?;
     // A redirect target must not decide who receives the host's token.
     let says_it_itself = document.url.origin() == asked.origin();
-    let token = if says_it_itself { token } else { token_of(&url, configuration).await? };
+    let token = if says_it_itself { token } else { token_for_url(&url, configuration).await? };
     access.grant(&url, token.as_ref());
     Ok(Service { url, access })
 }
 
 /// The configured token for a URL's host.
-pub(super) async fn token_of(url: &Url, configuration: &CliConfiguration) -> Result<Option<Token>, InstallError> {
+pub(super) async fn token_for_url(url: &Url, configuration: &CliConfiguration) -> Result<Option<Token>, InstallError> {
     let host = url.host_str().unwrap_or_default();
     let host = url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));
-    match crate::address::normal_hostname(&host) {
-        Ok(host) => Ok(configuration.token_of(&host).await?),
+    match crate::address::normalize_hostname(&host) {
+        Ok(host) => Ok(configuration.token_for(&host).await?),
         Err(_) => Ok(None),
     }
 }
 
 fn service_url(base: &Url, service: &str) -> Result<Url, InstallError> {
     let url = base.join(service).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    let mut url = url.ok_or_else(|| answer(base, format!("invalid service URL {:?}", redact_url(service))))?;
+    let mut url = url.ok_or_else(|| response_error(base, format!("invalid service URL {:?}", redact_url(service))))?;
     if !url.path().ends_with('/') {
         let folder = format!("{}/", url.path());
         url.set_path(&folder);

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::{Content, Listed, Package, Versions};
+use super::{Content, ListedVersion, Package, Versions};
 use crate::address::ProviderAddress;
 use crate::error::InstallError;
 use crate::platform::Platform;
@@ -30,7 +30,7 @@ pub(crate) fn provider_folder(folder: &Path, address: &ProviderAddress) -> PathB
 }
 
 /// A version for a platform.
-struct Found {
+struct MirrorPackage {
     version: Version,
     platform: Platform,
     content: Content,
@@ -52,19 +52,23 @@ impl FilesystemMirror {
     }
 
     /// Whether it has any version of a provider, for any platform.
-    pub(crate) fn has(&self, address: &ProviderAddress) -> bool {
-        self.found(address).is_ok_and(|found| !found.is_empty())
+    pub(crate) fn contains(&self, address: &ProviderAddress) -> bool {
+        self.list_packages(address).is_ok_and(|found| !found.is_empty())
     }
 
     pub(super) fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
-        let mut listed: Vec<Listed> = Vec::new();
-        for found in self.found(address)? {
+        let mut listed: Vec<ListedVersion> = Vec::new();
+        for found in self.list_packages(address)? {
             let platform = found.platform.to_string();
             match listed.iter_mut().find(|listed| listed.version == found.version) {
                 Some(listed) if listed.platforms.contains(&platform) => {}
                 Some(listed) => listed.platforms.push(platform),
                 None => {
-                    listed.push(Listed { version: found.version, protocols: Vec::new(), platforms: vec![platform] });
+                    listed.push(ListedVersion {
+                        version: found.version,
+                        protocols: Vec::new(),
+                        platforms: vec![platform],
+                    });
                 }
             }
         }
@@ -73,7 +77,7 @@ impl FilesystemMirror {
 
     /// Lists a provider's versions for a platform, ignoring read errors.
     pub(crate) fn versions_for(&self, address: &ProviderAddress, platform: &Platform) -> Option<Vec<Version>> {
-        let found = self.found(address).ok()?.into_iter().filter(|found| found.platform == *platform);
+        let found = self.list_packages(address).ok()?.into_iter().filter(|found| found.platform == *platform);
         Some(found.map(|found| found.version).collect())
     }
 
@@ -83,8 +87,8 @@ impl FilesystemMirror {
         version: &Version,
         platform: &Platform,
     ) -> Result<Option<Package>, InstallError> {
-        let fits = |found: &Found| found.version == *version && found.platform == *platform;
-        let found = self.found(address)?.into_iter().find(fits);
+        let fits = |found: &MirrorPackage| found.version == *version && found.platform == *platform;
+        let found = self.list_packages(address)?.into_iter().find(fits);
         Ok(found.map(|found| Package {
             version: found.version,
             content: found.content,
@@ -96,7 +100,7 @@ impl FilesystemMirror {
     }
 
     /// Lists a provider's packages, archives first, because they can be checked against signed checksums.
-    fn found(&self, address: &ProviderAddress) -> Result<Vec<Found>, InstallError> {
+    fn list_packages(&self, address: &ProviderAddress) -> Result<Vec<MirrorPackage>, InstallError> {
         if self.must_exist && !self.folder.is_dir() {
             let missing = io::Error::new(io::ErrorKind::NotFound, "the `filesystem_mirror` path is not a directory");
             return Err(InstallError::io(&self.folder)(missing));
@@ -105,9 +109,9 @@ impl FilesystemMirror {
         let mut folders = Vec::new();
         for path in entries(&provider_folder(&self.folder, address))? {
             if path.is_dir() {
-                folders.extend(unpacked(&path)?);
+                folders.extend(unpacked_packages(&path)?);
             } else {
-                archives.extend(packed(&path, &address.provider_type));
+                archives.extend(packed_package(&path, &address.provider_type));
             }
         }
         archives.extend(folders);
@@ -134,20 +138,20 @@ fn name(path: &Path) -> Option<&str> {
     path.file_name()?.to_str()
 }
 
-fn unpacked(version_folder: &Path) -> Result<Vec<Found>, InstallError> {
+fn unpacked_packages(version_folder: &Path) -> Result<Vec<MirrorPackage>, InstallError> {
     let Some(version) = name(version_folder).and_then(|name| parse_version(name).ok()) else { return Ok(Vec::new()) };
     let found = |path: PathBuf| {
         let platform = Platform::parse(name(&path)?)?;
-        path.is_dir().then(|| Found { version: version.clone(), platform, content: Content::Folder(path) })
+        path.is_dir().then(|| MirrorPackage { version: version.clone(), platform, content: Content::Folder(path) })
     };
     Ok(entries(version_folder)?.into_iter().filter_map(found).collect())
 }
 
-fn packed(path: &Path, provider_type: &str) -> Option<Found> {
+fn packed_package(path: &Path, provider_type: &str) -> Option<MirrorPackage> {
     let name = name(path)?.to_lowercase();
     let inner = name.strip_prefix(&format!("terraform-provider-{provider_type}_"))?.strip_suffix(".zip")?;
     let (version, platform) = inner.split_once('_')?;
-    Some(Found {
+    Some(MirrorPackage {
         version: parse_version(version).ok()?,
         platform: Platform::parse(platform)?,
         content: Content::Archive(path.to_owned()),

@@ -11,12 +11,12 @@ use semver::Version;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::discovery::token_of;
-use super::{Content, Listed, Package, Versions, answer, parse};
+use super::discovery::token_for_url;
+use super::{Content, ListedVersion, Package, Versions, parse, response_error};
 use crate::address::ProviderAddress;
 use crate::cli_config::CliConfiguration;
 use crate::error::InstallError;
-use crate::hashes::known;
+use crate::hashes::parse_known;
 use crate::http::{Access, Document, Http};
 use crate::platform::Platform;
 use crate::version::parse_version;
@@ -63,13 +63,13 @@ impl NetworkMirror {
 
     async fn access(&self) -> Result<Access, InstallError> {
         let mut access = Access::default();
-        access.grant(&self.url, token_of(&self.url, &self.configuration).await?.as_ref());
+        access.grant(&self.url, token_for_url(&self.url, &self.configuration).await?.as_ref());
         Ok(access)
     }
 
-    async fn ask(&self, address: &ProviderAddress, name: &str) -> Result<Option<Document>, InstallError> {
+    async fn fetch_document(&self, address: &ProviderAddress, name: &str) -> Result<Option<Document>, InstallError> {
         let path = format!("./{address}/{name}");
-        let url = self.url.join(&path).map_err(|error| answer(&self.url, error.to_string()))?;
+        let url = self.url.join(&path).map_err(|error| response_error(&self.url, error.to_string()))?;
         match self.http.json(&url, &self.access().await?).await {
             Err(error) if error.status() == Some(404) => Ok(None),
             document => Ok(Some(document?)),
@@ -77,10 +77,10 @@ impl NetworkMirror {
     }
 
     pub(super) async fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
-        let Some(document) = self.ask(address, "index.json").await? else { return Ok(None) };
+        let Some(document) = self.fetch_document(address, "index.json").await? else { return Ok(None) };
         let index: Index = parse(&document)?;
         let versions = index.versions.keys().filter_map(|version| parse_version(version).ok());
-        let listed = versions.map(|version| Listed { version, protocols: Vec::new(), platforms: Vec::new() });
+        let listed = versions.map(|version| ListedVersion { version, protocols: Vec::new(), platforms: Vec::new() });
         Ok(Some(Versions { listed: listed.collect(), warnings: Vec::new() }))
     }
 
@@ -90,18 +90,19 @@ impl NetworkMirror {
         version: &Version,
         platform: &Platform,
     ) -> Result<Option<Package>, InstallError> {
-        let Some(document) = self.ask(address, &format!("{version}.json")).await? else { return Ok(None) };
+        let Some(document) = self.fetch_document(address, &format!("{version}.json")).await? else { return Ok(None) };
         let archives: Archives = parse(&document)?;
         let Some(archive) = archives.archives.get(&platform.to_string()) else { return Ok(None) };
         let url = document.url.join(&archive.url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        let url =
-            url.ok_or_else(|| answer(&document.url, format!("invalid archive URL {:?}", redact_url(&archive.url))))?;
-        let required = known(archive.hashes.iter().flatten());
+        let url = url.ok_or_else(|| {
+            response_error(&document.url, format!("invalid archive URL {:?}", redact_url(&archive.url)))
+        })?;
+        let required = parse_known(archive.hashes.iter().flatten());
         if required.is_empty() && archive.hashes.as_ref().is_some_and(|hashes| !hashes.is_empty()) {
-            return Err(answer(&document.url, "the package has no supported hash; expected zh: or h1:"));
+            return Err(response_error(&document.url, "the package has no supported hash; expected zh: or h1:"));
         }
         let hashes = match self.trusts_all_hashes {
-            true => known(archives.archives.values().flat_map(|archive| archive.hashes.iter().flatten())),
+            true => parse_known(archives.archives.values().flat_map(|archive| archive.hashes.iter().flatten())),
             false => required.clone(),
         };
         let content = Content::Download { url, access: self.access().await?, retries: self.retries };

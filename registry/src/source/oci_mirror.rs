@@ -12,7 +12,7 @@ use std::sync::Arc;
 use semver::Version;
 use serde::Deserialize;
 
-use super::{Content, Listed, Package, Versions, answer, parse};
+use super::{Content, ListedVersion, Package, Versions, parse, response_error};
 use crate::cli_config::{CliConfiguration, Repository};
 use crate::environment::Environment;
 use crate::error::InstallError;
@@ -58,13 +58,20 @@ impl OciMirror {
             // A tag cannot contain `+`, so `_` precedes the build metadata.
             let tags = parse::<Tags>(&page)?.tags.into_iter().flatten();
             let versions = tags.filter_map(|tag| parse_version(&tag.replace('_', "+")).ok());
-            listed.extend(versions.map(|version| Listed { version, protocols: Vec::new(), platforms: Vec::new() }));
-            let Some(next) = header_of(&page, "link").and_then(header::next_page) else {
+            listed.extend(versions.map(|version| ListedVersion {
+                version,
+                protocols: Vec::new(),
+                platforms: Vec::new(),
+            }));
+            let Some(next) = header_value(&page, "link").and_then(header::next_page) else {
                 return Ok(Some(Versions { listed, warnings: Vec::new() }));
             };
-            url = page.url.join(next).map_err(|error| answer(&page.url, format!("invalid Link header: {error}")))?;
+            url = page
+                .url
+                .join(next)
+                .map_err(|error| response_error(&page.url, format!("invalid Link header: {error}")))?;
         }
-        Err(answer(&url, format!("the tag list has more than {MAX_PAGES} pages")))
+        Err(response_error(&url, format!("the tag list has more than {MAX_PAGES} pages")))
     }
 
     pub(super) async fn package(
@@ -74,17 +81,18 @@ impl OciMirror {
     ) -> Result<Option<Package>, InstallError> {
         let url = self.client.url(&format!("manifests/{}", version.to_string().replace('+', "_")))?;
         let Some(index) = self.client.get(&url, Some(manifest::ACCEPT)).await? else { return Ok(None) };
-        if let Some(digest) = header_of(&index, "docker-content-digest") {
-            check_digest(digest, &index.body).map_err(|reason| answer(&url, reason))?;
+        if let Some(digest) = header_value(&index, "docker-content-digest") {
+            check_digest(digest, &index.body).map_err(|reason| response_error(&url, reason))?;
         }
-        let digest = parse::<Manifest>(&index)?.digest_for(platform).map_err(|reason| answer(&url, reason))?;
+        let digest = parse::<Manifest>(&index)?.digest_for(platform).map_err(|reason| response_error(&url, reason))?;
         let Some(digest) = digest else { return Ok(None) };
 
         let url = self.client.url(&format!("manifests/{digest}"))?;
-        let missing = || answer(&url, format!("the manifest for {platform} is listed in the index but does not exist"));
+        let missing =
+            || response_error(&url, format!("the manifest for {platform} is listed in the index but does not exist"));
         let manifest = self.client.get(&url, Some(manifest::ACCEPT)).await?.ok_or_else(missing)?;
-        check_digest(&digest, &manifest.body).map_err(|reason| answer(&url, reason))?;
-        let sum = parse::<Manifest>(&manifest)?.archive().map_err(|reason| answer(&url, reason))?;
+        check_digest(&digest, &manifest.body).map_err(|reason| response_error(&url, reason))?;
+        let sum = parse::<Manifest>(&manifest)?.archive().map_err(|reason| response_error(&url, reason))?;
 
         let url = self.client.url(&format!("blobs/sha256:{sum}"))?;
         Ok(Some(Package {
@@ -98,6 +106,6 @@ impl OciMirror {
     }
 }
 
-fn header_of<'d>(document: &'d Document, name: &str) -> Option<&'d str> {
+fn header_value<'d>(document: &'d Document, name: &str) -> Option<&'d str> {
     document.headers.get(name)?.to_str().ok()
 }

@@ -12,14 +12,14 @@ use serde::Deserialize;
 use tokio::sync::OnceCell;
 
 use super::discovery::{Service, discover};
-use super::{Content, Listed, Package, Versions, answer, parse};
+use super::{Content, ListedVersion, Package, Versions, parse, response_error};
 use crate::address::ProviderAddress;
 use crate::cli_config::CliConfiguration;
 use crate::error::InstallError;
-use crate::hashes::{PackageHash, Sum, known};
+use crate::hashes::{PackageHash, Sum, parse_known};
 use crate::http::{Document, Http};
 use crate::platform::Platform;
-use crate::verification::{Claim, Policy, verify};
+use crate::verification::{ArchiveMetadata, Policy, verify};
 use crate::version::parse_version;
 
 /// The registry of a host.
@@ -103,9 +103,9 @@ impl Registry {
     }
 
     /// Fetches a path relative to the registry URL. Returns `None` for 404.
-    async fn ask(&self, path: &str) -> Result<Option<Document>, InstallError> {
+    async fn fetch_document(&self, path: &str) -> Result<Option<Document>, InstallError> {
         let service = self.service().await?;
-        let url = service.url.join(path).map_err(|error| answer(&service.url, error.to_string()))?;
+        let url = service.url.join(path).map_err(|error| response_error(&service.url, error.to_string()))?;
         match self.http.document(&url, &service.access).await {
             Err(error) if error.status() == Some(404) => Ok(None),
             document => Ok(Some(document?)),
@@ -114,11 +114,11 @@ impl Registry {
 
     pub(super) async fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
         let path = format!("{}/{}/versions", address.namespace, address.provider_type);
-        let Some(document) = self.ask(&path).await? else { return Ok(None) };
+        let Some(document) = self.fetch_document(&path).await? else { return Ok(None) };
         let list: VersionList = parse(&document)?;
         let listed = |entry: VersionEntry| {
             let platforms = entry.platforms.unwrap_or_default().into_iter();
-            Some(Listed {
+            Some(ListedVersion {
                 // Skip invalid versions instead of failing.
                 version: parse_version(&entry.version).ok()?,
                 protocols: entry.protocols.unwrap_or_default(),
@@ -138,14 +138,14 @@ impl Registry {
         let ProviderAddress { namespace, provider_type, .. } = address;
         let Platform { system, architecture } = platform;
         let path = format!("{namespace}/{provider_type}/{version}/download/{system}/{architecture}");
-        let Some(document) = self.ask(&path).await? else { return Ok(None) };
+        let Some(document) = self.fetch_document(&path).await? else { return Ok(None) };
         let metadata: Metadata = parse(&document)?;
         if metadata.os != *system || metadata.arch != *architecture {
             let reason = format!("expected platform {platform}, found {}_{}", metadata.os, metadata.arch);
-            return Err(answer(&document.url, reason));
+            return Err(response_error(&document.url, reason));
         }
         self.check_protocol(address, version, &metadata).await?;
-        self.verified(address, version, platform, &metadata, &document.url).await.map(Some)
+        self.verify_package(address, version, platform, &metadata, &document.url).await.map(Some)
     }
 
     /// Requires protocol 5 or 6, if the registry lists protocols.
@@ -166,7 +166,7 @@ impl Registry {
     }
 
     /// Verifies the registry's metadata and returns the package.
-    async fn verified(
+    async fn verify_package(
         &self,
         address: &ProviderAddress,
         version: &Version,
@@ -178,12 +178,13 @@ impl Registry {
         let url = |given: &str, name| {
             let url = asked.join(given).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
             url.filter(|_| !given.is_empty())
-                .ok_or_else(|| answer(asked, format!("`{name}` is not a valid URL: {:?}", redact_url(given))))
+                .ok_or_else(|| response_error(asked, format!("`{name}` is not a valid URL: {:?}", redact_url(given))))
         };
         let archive = url(&metadata.download_url, "download_url")?;
         let checksum = Sum::parse(&metadata.shasum);
-        let checksum = checksum
-            .ok_or_else(|| answer(asked, format!("`shasum` is not a SHA-256 checksum: {:?}", metadata.shasum)))?;
+        let checksum = checksum.ok_or_else(|| {
+            response_error(asked, format!("`shasum` is not a SHA-256 checksum: {:?}", metadata.shasum))
+        })?;
         let keys = metadata.signing_keys.gpg_public_keys.iter().flatten();
         let keys: Vec<String> = keys.map(|key| key.ascii_armor.clone()).collect();
         let list = self.http.document(&url(&metadata.shasums_url, "shasums_url")?, access).await?.body;
@@ -195,7 +196,7 @@ impl Registry {
             }
         };
         let (filename, list, signature) = (metadata.filename.as_str(), list.as_slice(), signature.as_slice());
-        let claim = Claim { address, filename, checksum, list, signature, keys: &keys };
+        let claim = ArchiveMetadata { address, filename, checksum, list, signature, keys: &keys };
         let verified = verify(&claim, self.policy, SystemTime::now()).map_err(|reason| InstallError::Unverified {
             address: address.clone(),
             version: version.clone(),
@@ -205,9 +206,9 @@ impl Registry {
         let mut required = vec![PackageHash::Archive(checksum)];
         let mut hashes = verified.hashes;
         for (name, package) in metadata.packages.iter().flatten() {
-            let announced = known(package.hashes.iter().flatten());
+            let announced = parse_known(package.hashes.iter().flatten());
             if *name == platform.to_string() && !announced.is_empty() && !announced.contains(&required[0]) {
-                return Err(answer(
+                return Err(response_error(
                     asked,
                     format!(
                         "the package checksum {checksum} (`shasum`) is missing from the hashes listed for {platform}"

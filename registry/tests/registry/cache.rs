@@ -6,10 +6,10 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use denobridge_registry::PackageHash;
 use denobridge_registry_testing::{Fault, Package, Registry, Reply, SigningKey, platform};
 
-use super::machine::{Machine, world};
+use super::machine::{Machine, setup_registry};
 
-async fn installed() -> (Registry, Machine, String, std::path::PathBuf) {
-    let (_authority, registry, machine) = world().await;
+async fn setup_installed() -> (Registry, Machine, String, std::path::PathBuf) {
+    let (_authority, registry, machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0").file("docs/README.md", b"hello"), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
     let path = machine.install(&address, "1.0.0").await.unwrap().path;
@@ -18,11 +18,11 @@ async fn installed() -> (Registry, Machine, String, std::path::PathBuf) {
 
 #[tokio::test]
 async fn layout_matches_go_bridge() {
-    let (_registry, machine, address, path) = installed().await;
-    let folder = machine.cached(&address, "1.0.0");
+    let (_registry, machine, address, path) = setup_installed().await;
+    let folder = machine.cache_path(&address, "1.0.0");
     assert_eq!(path, folder.join(platform()).join("terraform-provider-random_v1.0.0"));
     assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o755);
-    let names = machine.names(&folder);
+    let names = machine.file_names(&folder);
     assert_eq!(names, ["PLATFORM", "PLATFORM.denobridge.json", "PLATFORM.denobridge.lock", "PLATFORM.lock"]);
     assert_eq!(fs::read_to_string(folder.join(platform()).join("docs/README.md")).unwrap(), "hello");
     for name in [platform(), format!("{}.denobridge.json", platform())] {
@@ -33,7 +33,7 @@ async fn layout_matches_go_bridge() {
 
 #[tokio::test]
 async fn reinstalls_tampered_provider_with_warning() {
-    let (registry, machine, address, path) = installed().await;
+    let (registry, machine, address, path) = setup_installed().await;
     let good = fs::read(&path).unwrap();
     let changes: [(&str, &dyn Fn()); 3] = [
         ("a byte", &|| {
@@ -48,9 +48,9 @@ async fn reinstalls_tampered_provider_with_warning() {
     for (number, (name, change)) in changes.into_iter().enumerate() {
         change();
         let again = machine.install(&address, "1.0.0").await.unwrap();
-        texts.push(format!("{name}: {}", machine.tidy(&again.warnings.join("; "))));
+        texts.push(format!("{name}: {}", machine.normalize(&again.warnings.join("; "))));
         assert_eq!(fs::read(&again.path).unwrap(), good);
-        assert_eq!(registry.downloads(), number + 2);
+        assert_eq!(registry.download_count(), number + 2);
     }
     insta::assert_snapshot!(texts.join("\n"), @"
     a byte: reinstalled HOST/acme/random 1.0.0 because the cached copy was modified: terraform-provider-random_v1.0.0 has SHA-256 SUM, expected SUM
@@ -61,7 +61,7 @@ async fn reinstalls_tampered_provider_with_warning() {
 
 #[tokio::test]
 async fn rehashes_only_when_metadata_changes() {
-    let (registry, machine, address, path) = installed().await;
+    let (registry, machine, address, path) = setup_installed().await;
     let record = path.parent().unwrap().with_extension("denobridge.json");
     let before = fs::metadata(&record).unwrap().ino();
     machine.install(&address, "1.0.0").await.unwrap();
@@ -71,25 +71,25 @@ async fn rehashes_only_when_metadata_changes() {
     let again = machine.install(&address, "1.0.0").await.unwrap();
     assert_eq!(again.warnings, [""; 0]);
     assert_ne!(fs::metadata(&record).unwrap().ino(), before, "the same content in another file");
-    assert_eq!(registry.downloads(), 1);
+    assert_eq!(registry.download_count(), 1);
 }
 
 #[tokio::test]
 async fn reinstalls_unrecorded_provider() {
-    let (registry, machine, address, path) = installed().await;
+    let (registry, machine, address, path) = setup_installed().await;
     fs::remove_file(path.parent().unwrap().with_extension("denobridge.json")).unwrap();
     fs::write(&path, "whatever").unwrap();
     let again = machine.install(&address, "1.0.0").await.unwrap();
-    assert_eq!(registry.downloads(), 2);
+    assert_eq!(registry.download_count(), 2);
     assert!(fs::read_to_string(again.path).unwrap().contains("echo 1.0.0"));
 }
 
 #[tokio::test]
 async fn enforces_recorded_hashes() {
-    let (registry, machine, address, _) = installed().await;
+    let (registry, machine, address, _) = setup_installed().await;
     let recorded = machine.install(&address, "1.0.0").await.unwrap().hashes;
     machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
-    assert_eq!(registry.downloads(), 1);
+    assert_eq!(registry.download_count(), 1);
     let archives_only: Vec<_> =
         recorded.iter().copied().filter(|hash| matches!(hash, PackageHash::Archive(_))).collect();
     machine.install_recorded(&address, "1.0.0", &archives_only).await.unwrap();
@@ -100,7 +100,7 @@ async fn enforces_recorded_hashes() {
     let mut texts = Vec::new();
     for recorded in [&recorded, &archives_only] {
         let error = machine.install_recorded(&address, "1.0.0", recorded).await.unwrap_err();
-        texts.push(machine.tidy(&error.report()));
+        texts.push(machine.normalize(&error.report()));
     }
     insta::assert_snapshot!(texts.join("\n"), @"
     HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip does not match the recorded checksums: found zh:SUM, h1:SUM, expected one of zh:SUM, h1:SUM
@@ -114,20 +114,20 @@ async fn enforces_recorded_hashes() {
 
 #[tokio::test]
 async fn unwritable_cache_error_includes_path() {
-    let (registry, mut machine, address, _) = installed().await;
+    let (registry, mut machine, address, _) = setup_installed().await;
     fs::write(machine.path("file"), "").unwrap();
     machine.set("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("file/cache").to_str().unwrap());
-    let told = machine.told(&address, "1.0.0").await;
+    let told = machine.install_report(&address, "1.0.0").await;
     assert!(told.starts_with("HOME/file/cache/HOST/acme/random/1.0.0: "), "{told}");
     drop(registry);
 }
 
 #[tokio::test]
 async fn uses_go_bridge_copy_when_registry_unavailable() {
-    let (registry, mut machine, address, path) = installed().await;
+    let (registry, mut machine, address, path) = setup_installed().await;
     let recorded = machine.install(&address, "1.0.0").await.unwrap().hashes;
     machine.set("TF_REGISTRY_DISCOVERY_RETRY", "").configure("registry_protocols { retry_count = 0 }");
-    registry.server.fault("", Fault::Instead(Reply::status(503)));
+    registry.server.inject_fault("", Fault::Respond(Reply::status(503)));
     let original = fs::read(&path).unwrap();
     fs::write(&path, "modified").unwrap();
     machine.install(&address, "1.0.0").await.expect_err("the copy contradicts its record");
@@ -142,19 +142,19 @@ async fn uses_go_bridge_copy_when_registry_unavailable() {
             assert!(installed.warnings.last().unwrap().contains("without verifying it"), "{installed:?}");
         }
     }
-    let requests = registry.server.asked().len();
+    let requests = registry.server.requests().len();
     let verified = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
-    assert_eq!((verified.warnings.len(), registry.server.asked().len()), (0, requests));
+    assert_eq!((verified.warnings.len(), registry.server.requests().len()), (0, requests));
 }
 
 #[tokio::test]
 async fn accepts_record_without_optional_fields() {
-    let (registry, machine, address, path) = installed().await;
+    let (registry, machine, address, path) = setup_installed().await;
     let file = path.parent().unwrap().with_extension("denobridge.json");
     let mut record: serde_json::Map<_, _> = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
     record.retain(|name, _| ["form", "archive", "hashes", "files"].contains(&name.as_str()));
     assert!(record["files"]["docs/README.md"]["sum"].is_string());
     fs::write(file, serde_json::to_vec(&record).unwrap()).unwrap();
     machine.install(&address, "1.0.0").await.unwrap();
-    assert_eq!(registry.downloads(), 1);
+    assert_eq!(registry.download_count(), 1);
 }

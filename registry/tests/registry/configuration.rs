@@ -4,7 +4,7 @@ use std::fs;
 
 use denobridge_registry_testing::{Package, SigningKey, platform};
 
-use super::machine::{Machine, world};
+use super::machine::{Machine, setup_registry};
 
 fn pack(machine: &Machine, folder: &str, package: &Package, address: &str) {
     let folder = machine.path(folder).join(address);
@@ -14,14 +14,14 @@ fn pack(machine: &Machine, folder: &str, package: &Package, address: &str) {
 
 #[tokio::test]
 async fn network_mirror_replaces_registry_and_token() {
-    let (_authority, mirror, mut machine) = world().await;
+    let (_authority, mirror, mut machine) = setup_registry().await;
     mirror.publish(&Package::new("acme/random", "1.0.0"), &[]);
     machine.set(&format!("TF_TOKEN_{}", mirror.host()), "hunter2").set("TF_TOKEN_unreachable_example", "other");
-    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror()));
+    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror_url()));
     let installed = machine.install("unreachable.example/acme/random", "").await.unwrap();
     assert_eq!(installed.version.to_string(), "1.0.0");
-    let asked = mirror.server.asked();
-    let paths: Vec<_> = asked.iter().map(|request| machine.tidy(&request.path)).collect();
+    let asked = mirror.server.requests();
+    let paths: Vec<_> = asked.iter().map(|request| machine.normalize(&request.path)).collect();
     insta::assert_snapshot!(paths.join("\n"), @r"
     /mirror/unreachable.example/acme/random/index.json
     /mirror/unreachable.example/acme/random/1.0.0.json
@@ -29,8 +29,8 @@ async fn network_mirror_replaces_registry_and_token() {
     ");
     assert!(asked.iter().all(|request| request.authorization.as_deref() == Some("Bearer hunter2")));
     let texts = [
-        machine.told("unreachable.example/acme/none", "").await,
-        machine.told("unreachable.example/acme/random", "2.0.0").await,
+        machine.install_report("unreachable.example/acme/none", "").await,
+        machine.install_report("unreachable.example/acme/random", "2.0.0").await,
     ];
     insta::assert_snapshot!(texts.join("\n"), @"
     provider unreachable.example/acme/none was not found in the mirror https://HOST/mirror/
@@ -42,7 +42,7 @@ async fn network_mirror_replaces_registry_and_token() {
 
 #[tokio::test]
 async fn filesystem_mirror_supports_both_layouts() {
-    let (_authority, _registry, machine) = world().await;
+    let (_authority, _registry, machine) = setup_registry().await;
     let package = Package::new("acme/random", "1.0.0");
     pack(&machine, "mirror", &package, "unreachable.example/acme/random");
     machine.unpack("mirror", "unreachable.example/acme/other", "2.0.0", &platform(), b"one");
@@ -55,7 +55,7 @@ async fn filesystem_mirror_supports_both_layouts() {
     assert_eq!(unpacked.hashes.len(), 1);
     machine.unpack("mirror", "unreachable.example/acme/other", "2.0.0", &platform(), b"another");
     let replaced = machine.install_recorded("unreachable.example/acme/other", "2.0.0", &unpacked.hashes).await;
-    insta::assert_snapshot!(machine.tidy(&replaced.unwrap_err().report()), @"
+    insta::assert_snapshot!(machine.normalize(&replaced.unwrap_err().report()), @"
     unreachable.example/acme/other 2.0.0 from HOME/mirror/unreachable.example/acme/other/2.0.0/PLATFORM does not match the recorded checksums: found h1:SUM, expected one of h1:SUM
     hint: the package may have been tampered with. If the change is intentional, or the SDK was generated on a platform that this source does not have, run `pulumi package add` again. An unpacked directory cannot match a zh: checksum; use the packed archive instead.
     ");
@@ -63,7 +63,7 @@ async fn filesystem_mirror_supports_both_layouts() {
 
 #[tokio::test]
 async fn include_and_exclude_select_sources_in_order() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let key = SigningKey::new();
     let host = registry.host();
     registry.publish(&Package::new("acme/random", "2.0.0"), &[&key]);
@@ -74,7 +74,7 @@ async fn include_and_exclude_select_sources_in_order() {
     ));
     let version = |name: &'static str| {
         let (machine, host) = (&machine, &host);
-        async move { machine.told(&format!("{host}/{name}"), "").await }
+        async move { machine.install_report(&format!("{host}/{name}"), "").await }
     };
     let texts = [version("acme/random").await, version("other/thing").await, version("no/where").await];
     insta::assert_snapshot!(texts.join("\n"), @"
@@ -89,23 +89,23 @@ async fn include_and_exclude_select_sources_in_order() {
 
 #[tokio::test]
 async fn implied_mirrors_precede_registry() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
     registry.publish(&Package::new("acme/random", "2.0.0"), &[&SigningKey::new()]);
     machine.unpack(".terraform.d/plugins", &address, "1.0.0", &platform(), b"local");
     assert_eq!(machine.install(&address, "").await.unwrap().version.to_string(), "1.0.0");
-    assert_eq!(registry.server.asked(), []);
+    assert_eq!(registry.server.requests(), []);
 }
 
 #[tokio::test]
 async fn plugin_cache_is_read_only() {
-    let (authority, registry, mut machine) = world().await;
+    let (authority, registry, mut machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
     machine.unpack("plugin-cache", &address, "1.0.0", &platform(), b"cached");
     machine.set("TF_PLUGIN_CACHE_DIR", machine.path("plugin-cache").to_str().unwrap());
     let found = machine.install(&address, "1.0.0").await.unwrap();
     assert!(found.path.starts_with(machine.path("plugin-cache")), "{found:?}");
-    assert_eq!(registry.server.asked(), []);
+    assert_eq!(registry.server.requests(), []);
     let package = Package::new("acme/random", "1.0.0");
     registry.publish(&package, &[&SigningKey::new()]);
     // Recorded elsewhere, from the registry: what is in the plugin cache is something else, and is left alone.
@@ -113,53 +113,53 @@ async fn plugin_cache_is_read_only() {
     let recorded = elsewhere.install(&address, "1.0.0").await.unwrap().hashes;
     let installed = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
     assert!(installed.path.starts_with(machine.path(".pulumi")), "{installed:?}");
-    assert_eq!(machine.names(&machine.path("plugin-cache").join(&address)), ["1.0.0"]);
+    assert_eq!(machine.file_names(&machine.path("plugin-cache").join(&address)), ["1.0.0"]);
 }
 
 #[tokio::test]
 async fn dev_overrides_take_precedence() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
     fs::create_dir(machine.path("bin")).unwrap();
     machine.configure(&format!("provider_installation {{ dev_overrides {{ \"{address}\" = \"bin\" }} }}"));
-    let missing = machine.told(&address, "").await;
+    let missing = machine.install_report(&address, "").await;
     fs::write(machine.path("bin/terraform-provider-random"), "").unwrap();
-    let found = machine.told(&address, "~> 7").await;
+    let found = machine.install_report(&address, "~> 7").await;
     insta::assert_snapshot!(format!("{missing}\n{found}"), @r#"
     no provider executable starting with "terraform-provider-random" was found in HOME/bin (dev_overrides)
     hint: add the executable to the directory, or report the incomplete package to its author
     installed 0.0.0; using HOST/acme/random from HOME/bin because of `dev_overrides` in the CLI configuration; versions and checksums are not verified
     "#);
-    assert_eq!(registry.server.asked(), []);
+    assert_eq!(registry.server.requests(), []);
 }
 
 /// The registry's token comes from a program, and goes where a token goes.
 #[cfg(unix)]
 #[tokio::test]
 async fn credentials_helper_supplies_token() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     machine.configure("credentials_helper \"vault\" { args = [\"--quietly\"] }");
     let address = format!("{}/acme/random", registry.host());
-    let missing = machine.told(&address, "1.0.0").await;
+    let missing = machine.install_report(&address, "1.0.0").await;
     insta::assert_snapshot!(missing.replace(&platform(), "PLATFORM"), @r#"installed 1.0.0; ignoring the credentials_helper "vault" in HOME/.terraformrc: terraform-credentials-vault was not found in HOME/.terraform.d/plugins/PLATFORM or HOME/.terraform.d/plugins"#);
-    assert!(registry.server.asked().iter().all(|request| request.authorization.is_none()));
+    assert!(registry.server.requests().iter().all(|request| request.authorization.is_none()));
     fs::remove_dir_all(machine.path(".pulumi")).unwrap();
     let program = machine.path(".terraform.d/plugins/terraform-credentials-vault");
     let script = "#!/bin/sh\nwords=$(echo \"of $*\" | tr ' :' '-_')\necho '{\"token\": \"'$words'\"}'\n";
     fs::create_dir_all(program.parent().unwrap()).unwrap();
     denobridge_registry_testing::write_executable(&program, script).unwrap();
-    let before = registry.server.asked().len();
+    let before = registry.server.requests().len();
     machine.install(&address, "1.0.0").await.unwrap();
     let sent: Vec<_> =
-        registry.server.asked().split_off(before).into_iter().filter_map(|asked| asked.authorization).collect();
+        registry.server.requests().split_off(before).into_iter().filter_map(|asked| asked.authorization).collect();
     let expected = format!("Bearer of---quietly-get-{}", registry.host().replace(':', "_"));
     assert!(!sent.is_empty() && sent.iter().all(|sent| *sent == expected), "{sent:?}");
 }
 
 #[tokio::test]
 async fn host_block_overrides_discovery() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     machine.configure(&format!(
         "host \"unreachable.example\" {{ services = {{ \"providers.v1\" = \"{}/v1/providers/\" }} }}",
@@ -170,16 +170,16 @@ async fn host_block_overrides_discovery() {
 
 #[tokio::test]
 async fn reports_invalid_settings_on_install() {
-    let (_authority, registry, mut machine) = world().await;
+    let (_authority, registry, mut machine) = setup_registry().await;
     machine.configure("provider_installation { oci_mirror { repository_template = \"x\" include = [\"a/*\"] } }");
-    let template = machine.told("a/b", "").await;
+    let template = machine.install_report("a/b", "").await;
     machine.configure("provider_installation { filesystem_mirror { path = \"/none\" } }");
-    let missing = machine.told("a/b", "").await;
+    let missing = machine.install_report("a/b", "").await;
     machine.configure("provider_installation {");
-    let syntax = machine.told("a/b", "").await;
+    let syntax = machine.install_report("a/b", "").await;
     machine.configure("");
     machine.set("DENOBRIDGE_PROVIDER_MAX_BYTES", "lots");
-    let setting = machine.told("a/b", "").await;
+    let setting = machine.install_report("a/b", "").await;
     insta::assert_snapshot!([template, missing, syntax, setting].join("\n"), @r#"
     failed to use HOME/.terraformrc: invalid `repository_template`: the template must contain ${type} unless `include` selects exactly one type
     hint: correct the file, or set TF_CLI_CONFIG_FILE to another one
@@ -193,7 +193,7 @@ async fn reports_invalid_settings_on_install() {
 
 #[tokio::test]
 async fn accepts_bom_utf16_and_json_comments() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let host = registry.host();
     let hcl = format!("\u{feff}credentials \"{host}\" {{\r\n token = \"t\"\r\n}}\r\n");
     let json =
@@ -203,8 +203,8 @@ async fn accepts_bom_utf16_and_json_comments() {
     {
         for bytes in [text.clone().into_bytes(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
             machine.write(file, bytes);
-            assert!(machine.told(&format!("{host}/acme/none"), "").await.contains("was not found"), "{text}");
-            assert_eq!(registry.server.asked().pop().unwrap().authorization.as_deref(), Some("Bearer t"));
+            assert!(machine.install_report(&format!("{host}/acme/none"), "").await.contains("was not found"), "{text}");
+            assert_eq!(registry.server.requests().pop().unwrap().authorization.as_deref(), Some("Bearer t"));
             fs::remove_file(machine.path(file)).unwrap();
         }
     }

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use denobridge_registry_testing::{Package, SigningKey};
 
-use super::machine::{Machine, world};
+use super::machine::{Machine, setup_registry};
 
 /// The Pulumi CLI, the Go bridge and a provider.
 fn tools() -> [PathBuf; 3] {
@@ -37,17 +37,17 @@ async fn schema(machine: &Machine, [pulumi, bridge, _]: &[PathBuf; 3], address: 
 #[tokio::test]
 async fn shares_cache_in_both_directions() {
     let tools = tools();
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let package = Package::new("hashicorp/time", "0.14.2").executable_from(&tools[2]);
     registry.publish(&package, &[&SigningKey::new()]);
     let address = format!("{}/hashicorp/time", registry.host());
     let is_schema = |text: String| assert!(text.contains("dynamically bridged from time"), "{text}");
     is_schema(schema(&machine, &tools, &address).await);
-    let theirs = machine.names(&machine.cached(&address, "0.14.2"));
+    let theirs = machine.file_names(&machine.cache_path(&address, "0.14.2"));
     assert_eq!(theirs, ["PLATFORM", "PLATFORM.lock"]);
     let installed = machine.install(&address, "0.14.2").await.unwrap();
-    assert_eq!(registry.downloads(), 2, "what it left is not recorded, so that nobody knows what it is");
-    assert!(installed.path.starts_with(machine.cached(&address, "0.14.2")));
+    assert_eq!(registry.download_count(), 2, "what it left is not recorded, so that nobody knows what it is");
+    assert!(installed.path.starts_with(machine.cache_path(&address, "0.14.2")));
     drop(registry);
     is_schema(schema(&machine, &tools, &address).await);
     machine.install(&address, "0.14.2").await.unwrap();

@@ -10,7 +10,7 @@ use super::machine::Machine;
 
 const EXECUTABLE: &str = "terraform-provider-x";
 
-fn mirrored() -> (Machine, Installer, Requirement, PathBuf) {
+fn setup_mirror() -> (Machine, Installer, Requirement, PathBuf) {
     let machine = Machine::new(&Authority::new());
     let folder = machine.path("mirror/unreachable.example/acme/x/1.0.0").join(platform());
     fs::create_dir_all(&folder).unwrap();
@@ -26,7 +26,7 @@ fn hashes(content: &[u8]) -> Vec<PackageHash> {
 
 #[tokio::test]
 async fn skips_only_without_recorded_hashes() {
-    let (_machine, installer, requirement, _) = mirrored();
+    let (_machine, installer, requirement, _) = setup_mirror();
     let installer = installer.hash_only_to_verify();
     assert!(installer.install(&requirement).await.unwrap().hashes.is_empty());
     let result = installer.install(&Requirement { recorded: hashes(b"other"), ..requirement }).await;
@@ -36,7 +36,7 @@ async fn skips_only_without_recorded_hashes() {
 #[tokio::test]
 async fn hashes_once_with_unwritable_cache() {
     for (is_writable, records) in [(true, ".pulumi/dynamic_tf_plugins/.checked"), (false, "fallback")] {
-        let (machine, installer, requirement, executable) = mirrored();
+        let (machine, installer, requirement, executable) = setup_mirror();
         if !is_writable {
             fs::write(machine.path(".pulumi"), "").unwrap();
         }

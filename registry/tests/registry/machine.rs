@@ -58,12 +58,12 @@ impl Machine {
         Environment::new(self.variables.clone(), self.home.path())
     }
 
-    pub async fn installs(&self, requirement: &Requirement) -> Result<InstalledProvider, InstallError> {
+    pub async fn install_requirement(&self, requirement: &Requirement) -> Result<InstalledProvider, InstallError> {
         Installer::from_environment(&self.environment())?.install(requirement).await
     }
 
     pub async fn install(&self, address: &str, version: &str) -> Result<InstalledProvider, InstallError> {
-        self.installs(&Requirement::parse(address, version)?).await
+        self.install_requirement(&Requirement::parse(address, version)?).await
     }
 
     pub async fn install_recorded(
@@ -73,22 +73,24 @@ impl Machine {
         recorded: &[PackageHash],
     ) -> Result<InstalledProvider, InstallError> {
         let recorded = recorded.to_vec();
-        self.installs(&Requirement { recorded, ..Requirement::parse(address, version)? }).await
+        self.install_requirement(&Requirement { recorded, ..Requirement::parse(address, version)? }).await
     }
 
     pub async fn install_offline(&self, address: &str, version: &str) -> Result<InstalledProvider, InstallError> {
-        self.installs(&Requirement { offline: true, ..Requirement::parse(address, version)? }).await
+        self.install_requirement(&Requirement { offline: true, ..Requirement::parse(address, version)? }).await
     }
 
     /// What a user is told when it does not work, without what differs from run to run.
-    pub async fn told(&self, address: &str, version: &str) -> String {
+    pub async fn install_report(&self, address: &str, version: &str) -> String {
         match self.install(address, version).await {
-            Ok(installed) => format!("installed {}; {}", installed.version, self.tidy(&installed.warnings.join("; "))),
-            Err(error) => self.tidy(&error.report()),
+            Ok(installed) => {
+                format!("installed {}; {}", installed.version, self.normalize(&installed.warnings.join("; ")))
+            }
+            Err(error) => self.normalize(&error.report()),
         }
     }
 
-    pub fn tidy(&self, text: &str) -> String {
+    pub fn normalize(&self, text: &str) -> String {
         let text = text.replace(self.home.path().to_str().unwrap(), "HOME");
         let patterns = [
             (r"localhost:\d+", "HOST"),
@@ -103,21 +105,21 @@ impl Machine {
     }
 
     /// The cache's folder for a version.
-    pub fn cached(&self, address: &str, version: &str) -> PathBuf {
+    pub fn cache_path(&self, address: &str, version: &str) -> PathBuf {
         self.path(".pulumi/dynamic_tf_plugins").join(address).join(version)
     }
 
     /// The names in a folder, in order.
-    pub fn names(&self, folder: &Path) -> Vec<String> {
+    pub fn file_names(&self, folder: &Path) -> Vec<String> {
         let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-        let mut names: Vec<_> = entries.map(|entry| self.tidy(&entry.file_name().to_string_lossy())).collect();
+        let mut names: Vec<_> = entries.map(|entry| self.normalize(&entry.file_name().to_string_lossy())).collect();
         names.sort();
         names
     }
 }
 
 /// An authority, a registry that it vouches for, and a machine that trusts it.
-pub async fn world() -> (Authority, Registry, Machine) {
+pub async fn setup_registry() -> (Authority, Registry, Machine) {
     let authority = Authority::new();
     let registry = Registry::start(&authority).await;
     let machine = Machine::new(&authority);

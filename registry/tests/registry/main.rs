@@ -4,9 +4,9 @@
 
 #[cfg(unix)]
 mod cache;
+mod concurrency;
 mod configuration;
-mod crowd;
-mod faults;
+mod failures;
 mod go_bridge;
 mod hashing;
 mod machine;

@@ -6,8 +6,8 @@ use denobridge_registry_testing::{Authority, Fault, OciAuth, OciRegistry, Packag
 use serde_json::json;
 
 use super::machine::Machine;
-use super::platforms::{OTHER, checksums, package, zh};
-use super::reference::{init, locked};
+use super::platforms::{OTHER_PLATFORM, checksums, package, zh};
+use super::reference::{init, locked_hashes};
 
 const LOGIN: &str = r#"oci_credentials "HOST" { username = "ada", password = "hunter2" }"#;
 const DOCKER: &str = ".docker/config.json";
@@ -20,7 +20,8 @@ fn address(registry: &OciRegistry) -> String {
 /// Starts a registry and configures a machine for it. `HOST` in `settings` is the registry's host.
 async fn mirror(auth: OciAuth, settings: &str) -> (OciRegistry, Machine) {
     let authority = Authority::new();
-    let packages = [package(&platform(), b"ours"), package(OTHER, b"theirs"), Package::new("acme/random", "1.1.0+b1")];
+    let packages =
+        [package(&platform(), b"ours"), package(OTHER_PLATFORM, b"theirs"), Package::new("acme/random", "1.1.0+b1")];
     let registry = OciRegistry::start(&authority, auth, "mirror/acme-random", &packages).await;
     let mut machine = Machine::new(&authority);
     let text = r#"provider_installation {
@@ -45,7 +46,7 @@ async fn all_credential_kinds_match_opentofu() {
     let specific = r#"oci_credentials "HOST" { username = "ada", password = "stale" }
         oci_credentials "HOST/mirror/acme" { username = "ada", password = "other" }"#;
     for (auth, settings, docker) in [
-        (OciAuth::Open, "", "not JSON"),
+        (OciAuth::Anonymous, "", "not JSON"),
         (OciAuth::PublicToken, "", r#"{"auths": {"HOST": {}}, "credsStore": "empty"}"#),
         (OciAuth::Basic, LOGIN, r#"{"auths": {"HOST": {"auth": "YWRhOnN0YWxl"}}}"#),
         (OciAuth::PrivateToken, specific, r#"{"auths": {"HOST/mirror": {"auth": "YWRhOmh1bnRlcjI="}}}"#),
@@ -57,9 +58,13 @@ async fn all_credential_kinds_match_opentofu() {
         machine.write(DOCKER, docker.replace("HOST", &registry.server.host()));
         let installed = machine.install(&address(&registry), ">= 1").await.unwrap();
         assert_eq!(installed.version.to_string(), "1.1.0+b1");
-        assert!(registry.storage.asked().iter().all(|request| request.authorization.is_none()));
+        assert!(registry.storage.requests().iter().all(|request| request.authorization.is_none()));
         init("tofu", &machine, &address(&registry), ">= 1").await.unwrap();
-        assert_eq!(locked(&machine), installed.hashes.iter().map(ToString::to_string).collect(), "{settings} {docker}");
+        assert_eq!(
+            locked_hashes(&machine),
+            installed.hashes.iter().map(ToString::to_string).collect(),
+            "{settings} {docker}"
+        );
     }
 }
 
@@ -70,7 +75,7 @@ async fn records_other_platform_hashes_without_download() {
     machine.write("a.json", json!({ "auths": { registry.server.host(): { "auth": "YWRhOmh1bnRlcjI=" } } }).to_string());
     let found = checksums(&machine, &address(&registry)).await;
     assert!(found.hashes.contains(&zh(b"theirs")), "{found:?}");
-    assert_eq!((found.platforms.len(), registry.storage.asked().len()), (2, 1));
+    assert_eq!((found.platforms.len(), registry.storage.requests().len()), (2, 1));
 }
 
 #[tokio::test]
@@ -84,43 +89,43 @@ async fn authentication_errors_omit_secrets() {
     ] {
         let (registry, machine) = mirror(OciAuth::PrivateToken, settings).await;
         machine.write(DOCKER, r#"{"credsStore": "good"}"#);
-        errors.push(machine.told(&address(&registry), "").await);
+        errors.push(machine.install_report(&address(&registry), "").await);
     }
     insta::assert_snapshot!(errors.join("\n"));
 }
 
 #[tokio::test]
 async fn invalid_content_is_rejected() {
-    let (registry, machine) = mirror(OciAuth::Open, "").await;
+    let (registry, machine) = mirror(OciAuth::Anonymous, "").await;
     let index = json!({ "mediaType": "application/vnd.oci.image.index.v1+json" });
     let mismatched = Reply::json(&index).header("Docker-Content-Digest", &format!("sha256:{}", "0".repeat(64)));
     let plaintext = Reply::status(401).header("WWW-Authenticate", r#"Bearer realm="http://localhost:1/token""#);
     let mut errors = vec![
-        machine.told(&address(&registry), "2.0.0").await,
-        machine.told(&address(&registry).replace("random", "none"), "").await,
+        machine.install_report(&address(&registry), "2.0.0").await,
+        machine.install_report(&address(&registry).replace("random", "none"), "").await,
     ];
     for (path, reply) in [
         ("manifests/1.0.0", Reply::json(&index)),
         ("manifests/1.0.0", mismatched),
         ("manifests/sha256", Reply::json(&index)),
-        ("blobs/", Reply::bytes(package(OTHER, b"modified").archive())),
+        ("blobs/", Reply::bytes(package(OTHER_PLATFORM, b"modified").archive())),
         ("manifests/", plaintext),
     ] {
-        registry.server.fault(path, Fault::Instead(reply));
-        errors.push(machine.told(&address(&registry), "1.0.0").await);
-        registry.server.recover();
+        registry.server.inject_fault(path, Fault::Respond(reply));
+        errors.push(machine.install_report(&address(&registry), "1.0.0").await);
+        registry.server.clear_faults();
     }
     insta::assert_snapshot!(errors.join("\n"));
-    assert!(fs::read_dir(machine.cached(&address(&registry), "1.0.0").join(platform())).is_err());
+    assert!(fs::read_dir(machine.cache_path(&address(&registry), "1.0.0").join(platform())).is_err());
 }
 
 #[tokio::test]
 async fn redirect_target_receives_no_credentials() {
-    let (registry, machine) = mirror(OciAuth::Open, LOGIN).await;
+    let (registry, machine) = mirror(OciAuth::Anonymous, LOGIN).await;
     let storage = registry.storage.url();
-    registry.server.fault("tags/", Fault::Instead(Reply::status(307).header("Location", &storage)));
+    registry.server.inject_fault("tags/", Fault::Respond(Reply::status(307).header("Location", &storage)));
     let challenge = Reply::status(401).header("WWW-Authenticate", &format!("Bearer realm=\"{storage}/token\""));
-    registry.storage.fault("", Fault::Instead(challenge));
+    registry.storage.inject_fault("", Fault::Respond(challenge));
     machine.install(&address(&registry), "").await.unwrap_err();
-    assert_eq!(registry.storage.asked().iter().map(|request| &request.authorization).collect::<Vec<_>>(), [&None]);
+    assert_eq!(registry.storage.requests().iter().map(|request| &request.authorization).collect::<Vec<_>>(), [&None]);
 }

@@ -5,8 +5,8 @@ use std::fs;
 use denobridge_registry_testing::{Fault, Package, Reply, SigningKey, platform, write_executable};
 use serde_json::json;
 
-use super::machine::world;
-use super::reference::{TOOLS, init, install_with_all, locked};
+use super::machine::setup_registry;
+use super::reference::{TOOLS, init, install_with_all, locked_hashes};
 
 fn unusual_archive() -> Package {
     Package::new("acme/random", "1.0.0")
@@ -22,40 +22,42 @@ fn unusual_archive() -> Package {
         .link("README.md", "../../outside")
         .file("twice-1", b"first")
         .file("twice-2", b"second")
-        .renaming(b"twice-2", b"twice-1")
+        .rename_entry(b"twice-2", b"twice-1")
         .file("latin-?", b"not UTF-8")
-        .renaming(b"latin-?", b"latin-\xe9")
+        .rename_entry(b"latin-?", b"latin-\xe9")
 }
 
 #[tokio::test]
 async fn unusual_archives_unpack_identically() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     registry.publish(&unusual_archive(), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
     install_with_all(&machine, &address, "1.0.0").await;
-    let downloads = registry.downloads();
+    let downloads = registry.download_count();
     let cached = machine.install(&address, "1.0.0").await.unwrap();
-    assert_eq!((cached.warnings.len(), registry.downloads()), (0, downloads));
+    assert_eq!((cached.warnings.len(), registry.download_count()), (0, downloads));
     assert!(cached.path.with_file_name("README.md").symlink_metadata().unwrap().is_file());
 }
 
 #[tokio::test]
 async fn accepts_mirror_hash_of_packed_entries() {
-    let (_authority, mirror, machine) = world().await;
+    let (_authority, mirror, machine) = setup_registry().await;
     let package = unusual_archive();
     mirror.publish(&package, &[]);
     // This hash differs from that of the unpacked files. Both tools verify it below.
     let hash = "h1:XuZpDjnpYtvYm1BcRV/NzjoXKnr0d2LP2JP5dESRskE=";
     let archive = json!({ "url": format!("/files/{}", package.archive_name(&platform())), "hashes": [hash] });
-    mirror.server.fault("1.0.0.json", Fault::Instead(Reply::json(&json!({ "archives": { platform(): archive } }))));
-    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror()));
+    mirror
+        .server
+        .inject_fault("1.0.0.json", Fault::Respond(Reply::json(&json!({ "archives": { platform(): archive } }))));
+    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror_url()));
     // Terraform cannot request a host with a port from a mirror.
     let address = "unreachable.example/acme/random";
     let installed = machine.install(address, "1.0.0").await.unwrap();
     let hashes: Vec<_> = installed.hashes.iter().map(ToString::to_string).collect();
     for tool in TOOLS {
         init(tool, &machine, address, "1.0.0").await.unwrap();
-        assert!(locked(&machine).iter().all(|hash| hashes.contains(hash)), "{tool}: {hashes:?}");
+        assert!(locked_hashes(&machine).iter().all(|hash| hashes.contains(hash)), "{tool}: {hashes:?}");
     }
     drop(mirror);
     machine.install_recorded(address, "1.0.0", &[hash.parse().unwrap()]).await.unwrap();
@@ -63,7 +65,7 @@ async fn accepts_mirror_hash_of_packed_entries() {
 
 #[tokio::test]
 async fn entries_cannot_escape_package() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let (key, outside) = (SigningKey::new(), machine.path("outside"));
     fs::create_dir(&outside).unwrap();
     let package = |version| Package::new("acme/random", version);
@@ -76,18 +78,18 @@ async fn entries_cannot_escape_package() {
         assert_eq!(machine.install(&address, version).await.is_ok(), is_accepted, "{version}");
         assert_eq!(init("terraform", &machine, &address, version).await.is_ok(), is_accepted, "{version}");
     }
-    assert_eq!(machine.names(&outside), [""; 0]);
+    assert_eq!(machine.file_names(&outside), [""; 0]);
 }
 
 #[tokio::test]
 async fn versions_may_omit_components() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let key = SigningKey::new();
     for version in ["1.2.0", "1.3.0-rc1"] {
         registry.publish(&Package::new("acme/random", version), &[&key]);
     }
     let versions = ["1", "1.02", "1.3-rc1"].map(|version| json!({ "version": version, "protocols": ["5.0"] }));
-    registry.server.fault("/versions", Fault::Instead(Reply::json(&json!({ "versions": versions }))));
+    registry.server.inject_fault("/versions", Fault::Respond(Reply::json(&json!({ "versions": versions }))));
     let address = format!("{}/acme/random", registry.host());
     assert_eq!(install_with_all(&machine, &address, ">= 1").await, "1.2.0");
     assert_eq!(install_with_all(&machine, &address, "1.3-rc1").await, "1.3.0-rc1");
@@ -100,7 +102,7 @@ async fn versions_may_omit_components() {
 
 #[tokio::test]
 async fn uses_latest_helper_with_empty_credentials_file() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     machine.configure("credentials_helper \"vault\" {}");
     machine.write(".terraform.d/credentials.tfrc.json", "");
@@ -110,6 +112,6 @@ async fn uses_latest_helper_with_empty_credentials_file() {
         write_executable(&program, format!("#!/bin/sh\necho '{{\"token\": \"from{suffix}\"}}'\n")).unwrap();
     }
     install_with_all(&machine, &format!("{}/acme/random", registry.host()), "1.0.0").await;
-    let sent: Vec<_> = registry.server.asked().into_iter().filter_map(|request| request.authorization).collect();
+    let sent: Vec<_> = registry.server.requests().into_iter().filter_map(|request| request.authorization).collect();
     assert!(sent.len() >= 3 && sent.iter().all(|token| token == "Bearer from_v1.10.0_x1"), "{sent:?}");
 }

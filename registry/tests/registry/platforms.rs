@@ -5,10 +5,10 @@ use std::fs;
 use denobridge_registry::{Checksums, InstallError, Installer, PackageHash, Platform, Requirement, Sum};
 use denobridge_registry_testing::{Fault, Package, Reply, SigningKey, platform};
 
-use super::machine::{Machine, world};
+use super::machine::{Machine, setup_registry};
 
 /// A platform that the tests do not run on.
-pub const OTHER: &str = "windows_arm64";
+pub const OTHER_PLATFORM: &str = "windows_arm64";
 const EXECUTABLE: &str = "terraform-provider-random";
 const MIRRORED: &str = "unreachable.example/acme/random";
 const FILESYSTEM_MIRROR: &str = "provider_installation { filesystem_mirror { path = \"mirror\" } }";
@@ -22,7 +22,7 @@ fn h1(content: &[u8]) -> PackageHash {
 }
 
 pub fn zh(content: &[u8]) -> PackageHash {
-    PackageHash::Archive(Sum::of(&package(OTHER, content).archive()))
+    PackageHash::Archive(Sum::of(&package(OTHER_PLATFORM, content).archive()))
 }
 
 pub async fn checksums(machine: &Machine, address: &str) -> Checksums {
@@ -31,56 +31,57 @@ pub async fn checksums(machine: &Machine, address: &str) -> Checksums {
     installer.checksums(&requirement, &installer.install(&requirement).await.unwrap()).await
 }
 
-fn names(checksums: &Checksums) -> Vec<String> {
+fn platform_names(checksums: &Checksums) -> Vec<String> {
     checksums.platforms.iter().map(ToString::to_string).collect()
 }
 
 #[tokio::test]
 async fn plugin_cache_provider_gets_registry_hashes() {
-    let (_authority, registry, mut machine) = world().await;
+    let (_authority, registry, mut machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
-    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());
+    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
     machine.unpack("cache", &address, "1.0.0", &platform(), b"ours");
     machine.set("TF_PLUGIN_CACHE_DIR", "cache");
     let found = checksums(&machine, &address).await;
     assert!([h1(b"ours"), zh(b"ours"), zh(b"theirs")].iter().all(|hash| found.hashes.contains(hash)), "{found:?}");
-    assert_eq!((found.platforms.len(), registry.downloads()), (0, 0));
+    assert_eq!((found.platforms.len(), registry.download_count()), (0, 0));
 
-    registry.server.fault("", Fault::Instead(Reply::status(403)));
+    registry.server.inject_fault("", Fault::Respond(Reply::status(403)));
     let found = checksums(&machine, &address).await;
-    assert_eq!((names(&found), found.hashes), (vec![platform()], vec![h1(b"ours")]));
+    assert_eq!((platform_names(&found), found.hashes), (vec![platform()], vec![h1(b"ours")]));
     assert!(found.warnings[0].starts_with("could not record the checksums"), "{:?}", found.warnings);
 }
 
 #[tokio::test]
 async fn mirrors_supply_hashes_for_their_platforms() {
-    let (_authority, mirror, machine) = world().await;
+    let (_authority, mirror, machine) = setup_registry().await;
     machine.configure(FILESYSTEM_MIRROR);
     machine.unpack("mirror", MIRRORED, "1.0.0", &platform(), b"ours");
     machine.unpack("mirror", MIRRORED, "1.0.0", "windows_amd64", b"unpacked");
-    let packed = package(OTHER, b"theirs");
-    machine.write(&format!("mirror/{MIRRORED}/{}", packed.archive_name(OTHER)), packed.archive());
+    let packed = package(OTHER_PLATFORM, b"theirs");
+    machine.write(&format!("mirror/{MIRRORED}/{}", packed.archive_name(OTHER_PLATFORM)), packed.archive());
     let found = checksums(&machine, MIRRORED).await;
-    assert_eq!(names(&found), [&platform(), "windows_amd64", OTHER]);
+    assert_eq!(platform_names(&found), [&platform(), "windows_amd64", OTHER_PLATFORM]);
     let expected = [h1(b"ours"), h1(b"unpacked"), h1(b"theirs"), zh(b"theirs")];
     assert!(expected.iter().all(|hash| found.hashes.contains(hash)), "{found:?}");
 
     mirror.publish_all(&[package(&platform(), b"ours"), packed], &SigningKey::new());
-    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror()));
+    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror_url()));
     let found = checksums(&machine, MIRRORED).await;
-    assert_eq!(names(&found), [&platform(), OTHER]);
+    assert_eq!(platform_names(&found), [&platform(), OTHER_PLATFORM]);
     assert!(found.hashes.contains(&zh(b"theirs")), "{found:?}");
 }
 
 #[tokio::test]
 async fn enforces_hashes_only_on_covered_platforms() {
-    let (_authority, _registry, machine) = world().await;
+    let (_authority, _registry, machine) = setup_registry().await;
     machine.configure(FILESYSTEM_MIRROR);
     machine.unpack("mirror", MIRRORED, "1.0.0", &platform(), b"ours");
-    machine.unpack("mirror", MIRRORED, "1.0.0", OTHER, b"theirs");
+    machine.unpack("mirror", MIRRORED, "1.0.0", OTHER_PLATFORM, b"theirs");
     let installer = Installer::from_environment(&machine.environment()).unwrap();
     let requirement = Requirement { recorded: vec![h1(b"theirs")], ..Requirement::parse(MIRRORED, "1.0.0").unwrap() };
-    let installed = installer.install_recorded_for(&requirement, &[Platform::parse(OTHER).unwrap()]).await.unwrap();
+    let installed =
+        installer.install_recorded_for(&requirement, &[Platform::parse(OTHER_PLATFORM).unwrap()]).await.unwrap();
     assert!(installed.warnings[0].starts_with("the SDK records no checksum"), "{installed:?}");
     let result = installer.install_recorded_for(&requirement, &[Platform::current()]).await;
     assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
@@ -88,16 +89,16 @@ async fn enforces_hashes_only_on_covered_platforms() {
 
 #[tokio::test]
 async fn traces_unlabelled_hashes_to_their_platform() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
-    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());
+    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
     for recorded in [vec![h1(b"theirs")], vec![zh(b"theirs"), h1(b"theirs")]] {
         let installed = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
         assert_eq!(fs::read(installed.path).unwrap(), b"ours");
         assert!(installed.warnings[0].starts_with("the SDK records no checksum"));
-        let requests = registry.server.asked().len();
+        let requests = registry.server.requests().len();
         machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
-        assert_eq!(registry.server.asked().len(), requests, "the result is cached");
+        assert_eq!(registry.server.requests().len(), requests, "the result is cached");
     }
     for recorded in [vec![h1(b"original")], vec![zh(b"original"), zh(b"theirs")]] {
         let result = machine.install_recorded(&address, "1.0.0", &recorded).await;
@@ -107,22 +108,22 @@ async fn traces_unlabelled_hashes_to_their_platform() {
 
 #[tokio::test]
 async fn mislabelled_platform_does_not_bypass_verification() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
     let native = &fs::read("/bin/sh").unwrap()[..1024];
-    registry.publish_all(&[package(&platform(), b"modified"), package(OTHER, native)], &SigningKey::new());
+    registry.publish_all(&[package(&platform(), b"modified"), package(OTHER_PLATFORM, native)], &SigningKey::new());
     let result = machine.install_recorded(&address, "1.0.0", &[h1(native)]).await;
     assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
 }
 
 #[tokio::test]
 async fn archive_replaces_unverifiable_folder() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
-    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());
+    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
     machine.unpack(".terraform.d/plugins", &address, "1.0.0", &platform(), b"ours");
     let recorded = [zh(b"ours"), zh(b"theirs"), h1(b"theirs")];
     let installed = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
-    assert!(installed.path.starts_with(machine.cached(&address, "1.0.0")), "{installed:?}");
+    assert!(installed.path.starts_with(machine.cache_path(&address, "1.0.0")), "{installed:?}");
     assert!(installed.warnings[0].contains("matches no recorded checksum"), "{installed:?}");
 }

@@ -29,7 +29,7 @@ pub async fn init(tool: &str, machine: &Machine, address: &str, version: &str) -
 }
 
 /// The hashes that the last `init` recorded.
-pub fn locked(machine: &Machine) -> BTreeSet<String> {
+pub fn locked_hashes(machine: &Machine) -> BTreeSet<String> {
     let lock = fs::read_to_string(machine.path("project/.terraform.lock.hcl")).unwrap();
     let quoted = lock.split('"').filter(|text| text.starts_with("h1:") || text.starts_with("zh:"));
     quoted.map(str::to_owned).collect()
@@ -42,7 +42,7 @@ pub async fn install_with_all(machine: &Machine, address: &str, constraint: &str
     for tool in TOOLS {
         let output = init(tool, machine, address, constraint).await.unwrap();
         assert!(output.contains(&format!("v{}", installed.version)), "{output}");
-        assert_eq!(hashes, locked(machine), "{tool}");
+        assert_eq!(hashes, locked_hashes(machine), "{tool}");
     }
     installed.version.to_string()
 }

@@ -2,11 +2,11 @@
 
 use denobridge_registry_testing::{Package, SigningKey, platform};
 
-use super::machine::world;
+use super::machine::setup_registry;
 
 #[tokio::test]
 async fn accepts_any_listed_key_or_subkey() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let (one, other) = (SigningKey::new(), SigningKey::with_subkey());
     registry.publish(&Package::new("acme/primary", "1.0.0"), &[&one]);
     registry.publish(&Package::new("acme/subkey", "1.0.0"), &[&other]);
@@ -19,19 +19,19 @@ async fn accepts_any_listed_key_or_subkey() {
         assert_eq!(installed.warnings, [""; 0], "{name}");
     }
     let hashes = machine.install(&format!("{}/acme/platforms", registry.host()), "").await.unwrap().hashes;
-    let kinds: Vec<_> = hashes.iter().map(|hash| machine.tidy(&hash.to_string())).collect();
+    let kinds: Vec<_> = hashes.iter().map(|hash| machine.normalize(&hash.to_string())).collect();
     assert_eq!(kinds, ["zh:SUM", "h1:SUM"], "both platforms have the same archive here");
 }
 
 #[tokio::test]
 async fn rejects_improperly_signed_packages() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let (key, stranger) = (SigningKey::new(), SigningKey::new());
     registry.publish_signed(&Package::new("acme/stranger", "1.0.0"), Some(&stranger), &[&key]);
     registry.publish(&Package::new("acme/unsigned", "1.0.0"), &[]);
     registry.publish(&Package::new("acme/revoked", "1.0.0"), &[&SigningKey::revoked()]);
-    registry.publish(&Package::new("acme/certifier", "1.0.0"), &[&SigningKey::not_for_signing()]);
-    registry.publish(&Package::new("acme/sha1", "1.0.0"), &[&SigningKey::rsa().signing_by_sha1()]);
+    registry.publish(&Package::new("acme/certifier", "1.0.0"), &[&SigningKey::certification_only()]);
+    registry.publish(&Package::new("acme/sha1", "1.0.0"), &[&SigningKey::rsa().with_sha1()]);
     for name in ["garbled", "forged", "unlisted", "replaced"] {
         registry.publish(&Package::new(&format!("acme/{name}"), "1.0.0"), &[&key]);
     }
@@ -43,9 +43,10 @@ async fn rejects_improperly_signed_packages() {
     registry.replace(&format!("terraform-provider-replaced_1.0.0_{}.zip", platform()), &archive);
     let mut texts = Vec::new();
     for name in ["stranger", "unsigned", "revoked", "certifier", "sha1", "garbled", "forged", "unlisted", "replaced"] {
-        texts.push(format!("{name}: {}", machine.told(&format!("{}/acme/{name}", registry.host()), "").await));
-        let folder = machine.cached(&registry.host(), "acme").join(name).join("1.0.0");
-        let left = machine.names(&folder);
+        texts
+            .push(format!("{name}: {}", machine.install_report(&format!("{}/acme/{name}", registry.host()), "").await));
+        let folder = machine.cache_path(&registry.host(), "acme").join(name).join("1.0.0");
+        let left = machine.file_names(&folder);
         assert!(left.iter().all(|name| name.ends_with(".lock")), "{left:?}");
     }
     insta::assert_snapshot!(texts.join("\n"), @"
@@ -72,7 +73,7 @@ async fn rejects_improperly_signed_packages() {
 
 #[tokio::test]
 async fn detects_modified_checksum_list() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let package = Package::new("acme/random", "1.0.0");
     registry.publish(&package, &[&SigningKey::new()]);
     let sum = {
@@ -82,7 +83,7 @@ async fn detects_modified_checksum_list() {
     // The same entry, in other words: the list still has the archive.
     let list = format!("{sum} *{}\n", package.archive_name(&platform()));
     registry.replace("terraform-provider-random_1.0.0_SHA256SUMS", list.as_bytes());
-    insta::assert_snapshot!(machine.told(&format!("{}/acme/random", registry.host()), "").await, @"
+    insta::assert_snapshot!(machine.install_report(&format!("{}/acme/random", registry.host()), "").await, @"
     failed to verify HOST/acme/random 1.0.0 from the registry HOST: the signature from key KEY does not match the checksum file
     hint: the package may have been tampered with; contact the registry's operator, or select another version
     ");
@@ -90,13 +91,13 @@ async fn detects_modified_checksum_list() {
 
 #[tokio::test]
 async fn expired_key_warns_unless_enforced() {
-    let (_authority, registry, mut machine) = world().await;
+    let (_authority, registry, mut machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::expired()]);
     let address = format!("{}/acme/random", registry.host());
     machine.set("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
-    let enforced = machine.told(&address, "").await;
+    let enforced = machine.install_report(&address, "").await;
     machine.set("OPENTOFU_ENFORCE_GPG_EXPIRATION", "");
-    let tolerated = machine.told(&address, "").await;
+    let tolerated = machine.install_report(&address, "").await;
     insta::assert_snapshot!(format!("{enforced}\n{tolerated}"), @"
     failed to verify HOST/acme/random 1.0.0 from the registry HOST: the key KEY has expired, and OPENTOFU_ENFORCE_GPG_EXPIRATION is true
     hint: ask the author for a new key, or unset OPENTOFU_ENFORCE_GPG_EXPIRATION to continue with a warning
@@ -107,7 +108,7 @@ async fn expired_key_warns_unless_enforced() {
 
 #[tokio::test]
 async fn accepts_valid_key_among_expired_keys() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let (good, expired) = (SigningKey::new(), SigningKey::expired());
     registry.publish_signed(&Package::new("acme/random", "1.0.0"), Some(&good), &[&expired, &good]);
     let installed = machine.install(&format!("{}/acme/random", registry.host()), "").await.unwrap();
@@ -116,13 +117,13 @@ async fn accepts_valid_key_among_expired_keys() {
 
 #[tokio::test]
 async fn sha1_requires_opt_in() {
-    let (_authority, registry, mut machine) = world().await;
-    let (key, package) = (SigningKey::rsa().signing_by_sha1(), Package::new("acme/random", "1.0.0"));
+    let (_authority, registry, mut machine) = setup_registry().await;
+    let (key, package) = (SigningKey::rsa().with_sha1(), Package::new("acme/random", "1.0.0"));
     let address = format!("{}/acme/random", registry.host());
     machine.set("DENOBRIDGE_PROVIDER_ALLOW_SHA1", "true");
     registry.publish(&package, &[&key]);
     registry.replace("terraform-provider-random_1.0.0_SHA256SUMS.sig", &key.sign(b"another document"));
-    assert!(machine.told(&address, "").await.contains("does not match the checksum file"));
+    assert!(machine.install_report(&address, "").await.contains("does not match the checksum file"));
     registry.publish(&package, &[&key]);
-    insta::assert_snapshot!(machine.told(&address, "").await, @"installed 1.0.0; accepting the insecure SHA-1 signature of HOST/acme/random because DENOBRIDGE_PROVIDER_ALLOW_SHA1 is set");
+    insta::assert_snapshot!(machine.install_report(&address, "").await, @"installed 1.0.0; accepting the insecure SHA-1 signature of HOST/acme/random because DENOBRIDGE_PROVIDER_ALLOW_SHA1 is set");
 }

@@ -6,12 +6,12 @@ use std::fs;
 
 use denobridge_registry_testing::{Package, SigningKey, platform};
 
-use super::machine::world;
-use super::reference::{init, locked};
+use super::machine::setup_registry;
+use super::reference::{init, locked_hashes};
 
 #[tokio::test]
 async fn records_same_registry_hashes() {
-    let (_authority, registry, machine) = world().await;
+    let (_authority, registry, machine) = setup_registry().await;
     let package = Package::new("acme/random", "1.4.0").file("docs/b.md", b"b").file("LICENSE", b"a");
     let other = Package::new("acme/random", "1.3.0");
     for package in [package.for_platforms(&[&platform(), "plan9_mips"]), other] {
@@ -22,19 +22,19 @@ async fn records_same_registry_hashes() {
     assert!(told.contains("v1.4.0") && told.contains("self-signed"), "{told}");
     let installed = machine.install(&address, "~> 1.0").await.unwrap();
     let hashes: BTreeSet<_> = installed.hashes.iter().map(ToString::to_string).collect();
-    assert_eq!(hashes, locked(&machine));
+    assert_eq!(hashes, locked_hashes(&machine));
 }
 
 #[tokio::test]
 async fn shares_mirror_and_plugin_cache() {
-    let (_authority, registry, mut machine) = world().await;
+    let (_authority, registry, mut machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[]);
-    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", registry.mirror()));
+    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", registry.mirror_url()));
     machine.set("TF_PLUGIN_CACHE_DIR", machine.path("plugin-cache").to_str().unwrap());
     fs::create_dir(machine.path("plugin-cache")).unwrap();
     init("terraform", &machine, "unreachable.example/acme/random", "1.0.0").await.unwrap();
     drop(registry);
     let installed = machine.install("unreachable.example/acme/random", "1.0.0").await.unwrap();
     assert!(installed.path.starts_with(machine.path("plugin-cache")), "{installed:?}");
-    assert!(locked(&machine).contains(&installed.hashes[0].to_string()));
+    assert!(locked_hashes(&machine).contains(&installed.hashes[0].to_string()));
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use denobridge_core::call::ProgressSink;
 use denobridge_download::progress;
-use denobridge_registry_testing::{Authority, Fault, Package, Proxy, Registry, Reply, SigningKey, tool};
+use denobridge_registry_testing::{Authority, Fault, Package, Proxy, Registry, Reply, SigningKey, find_tool};
 
 use super::machine::Machine;
 
@@ -28,7 +28,7 @@ impl Setup {
     }
 
     /// Whether Terraform, OpenTofu and denobridge, in this order, install the provider.
-    async fn accepted(&self) -> [bool; 3] {
+    async fn install_results(&self) -> [bool; 3] {
         self.machine.configure(&format!("provider_installation {{\n direct {{ include = [{:?}] }}\n}}", self.address));
         let terraform = self.init("terraform", "DENOBRIDGE_TEST_TERRAFORM");
         let (terraform, tofu) = tokio::join!(terraform, self.init("tofu", "DENOBRIDGE_TEST_OPENTOFU"));
@@ -40,7 +40,7 @@ impl Setup {
         let provider = format!("random = {{ source = {:?} }}", self.address);
         let text = format!("terraform {{\n required_providers {{\n {provider}\n }}\n}}\n");
         fs::write(project.path().join("main.tf"), text).unwrap();
-        let mut command = tokio::process::Command::new(tool(name, variable).unwrap());
+        let mut command = tokio::process::Command::new(find_tool(name, variable).unwrap());
         command.args(["init", "-no-color"]).current_dir(&project).env_clear().envs(&self.machine.variables);
         let output = command.env("CHECKPOINT_DISABLE", "1").output().await.unwrap();
         println!("{name}: {}", String::from_utf8_lossy(&output.stderr));
@@ -51,7 +51,7 @@ impl Setup {
     async fn install(&self) -> Result<(), String> {
         let _ = fs::remove_dir_all(self.machine.path(".pulumi"));
         let installed = self.machine.install(&self.address, "").await;
-        installed.map(drop).map_err(|error| self.machine.tidy(&error.report()))
+        installed.map(drop).map_err(|error| self.machine.normalize(&error.report()))
     }
 
     fn set_path(&mut self, variable: &str, names: &[&str]) {
@@ -68,7 +68,7 @@ impl Setup {
 #[tokio::test]
 async fn self_signed_certificate_requires_trust() {
     let setup = Setup::new(&Authority::self_signed()).await;
-    assert_eq!(setup.accepted().await, [true; 3]);
+    assert_eq!(setup.install_results().await, [true; 3]);
     fs::write(setup.machine.path("ca.pem"), Authority::self_signed().certificate()).unwrap();
     assert!(setup.install().await.unwrap_err().contains("invalid peer certificate"));
 }
@@ -85,7 +85,7 @@ async fn skips_unusable_certificate_paths() {
     fs::write(machine.path("certificates/binary.der"), [0x30, 0x82, 0xff]).unwrap();
     setup.set_path("SSL_CERT_FILE", &["missing.pem"]);
     setup.set_path("SSL_CERT_DIR", &["missing", "certificates"]);
-    assert_eq!(setup.accepted().await, [true; 3]);
+    assert_eq!(setup.install_results().await, [true; 3]);
 
     setup.set_path("SSL_CERT_DIR", &["certificates/nested"]);
     insta::assert_snapshot!(setup.install().await.unwrap_err(), @"
@@ -100,23 +100,23 @@ async fn ignores_irrelevant_proxy_variables() {
     let proxy = Proxy::start(setup.registry.server.port()).await;
     let unusable = format!("socks://{}", proxy.address());
     setup.machine.set("HTTPS_PROXY", &unusable).set("http_proxy", "http://:x").set("ALL_PROXY", &unusable);
-    assert_eq!(setup.accepted().await, [true; 3]);
-    assert!(proxy.asked().is_empty());
+    assert_eq!(setup.install_results().await, [true; 3]);
+    assert!(proxy.requested_hosts().is_empty());
 
     setup.machine.set("HTTPS_PROXY", "").set("https_proxy", &format!("ada:secret@{}", proxy.address()));
     setup.machine.set("NO_PROXY", "registry.example:8443, .registry.example, 10.0.0.0/99");
     setup.address = "registry.example/acme/random".to_owned();
-    assert_eq!(setup.accepted().await, [true; 3]);
-    assert!(!proxy.asked().is_empty());
+    assert_eq!(setup.install_results().await, [true; 3]);
+    assert!(!proxy.requested_hosts().is_empty());
 }
 
 #[tokio::test]
 async fn gzip_responses_are_decoded() {
     let mut setup = Setup::new(&Authority::new()).await;
-    setup.registry.server.fault("/", Fault::Rewrite(Reply::gzip));
-    assert_eq!(setup.accepted().await, [true; 3]);
+    setup.registry.server.inject_fault("/", Fault::Rewrite(Reply::gzip));
+    assert_eq!(setup.install_results().await, [true; 3]);
 
-    setup.registry.server.fault(".zip", Fault::Instead(Reply::bytes(vec![0; 1 << 20]).gzip()));
+    setup.registry.server.inject_fault(".zip", Fault::Respond(Reply::bytes(vec![0; 1 << 20]).gzip()));
     setup.machine.set("DENOBRIDGE_PROVIDER_MAX_BYTES", "100000");
     assert!(setup.install().await.unwrap_err().contains("the response exceeds 100000 bytes"));
 }
@@ -125,9 +125,9 @@ async fn gzip_responses_are_decoded() {
 async fn netrc_applies_only_to_archives() {
     let setup = Setup::new(&Authority::new()).await;
     setup.write_netrc(".netrc");
-    setup.registry.server.fault("/", Fault::Demand(None));
-    setup.registry.server.fault(".zip", Fault::Demand(Some(LOGIN.to_owned())));
-    assert_eq!(setup.accepted().await, [true, false, true], "OpenTofu does not read .netrc");
+    setup.registry.server.inject_fault("/", Fault::RequireAuth(None));
+    setup.registry.server.inject_fault(".zip", Fault::RequireAuth(Some(LOGIN.to_owned())));
+    assert_eq!(setup.install_results().await, [true, false, true], "OpenTofu does not read .netrc");
 }
 
 #[tokio::test]
@@ -135,16 +135,16 @@ async fn netrc_preserves_token_and_anonymous_access() {
     let mut setup = Setup::new(&Authority::new()).await;
     setup.write_netrc("logins");
     setup.set_path("NETRC", &["logins"]);
-    setup.registry.server.fault(".zip", Fault::Demand(None));
+    setup.registry.server.inject_fault(".zip", Fault::RequireAuth(None));
     setup.install().await.unwrap();
 
-    setup.registry.server.fault(".zip", Fault::Demand(Some("another login".to_owned())));
+    setup.registry.server.inject_fault(".zip", Fault::RequireAuth(Some("another login".to_owned())));
     let error = setup.install().await.unwrap_err();
     assert!(error.contains("401 Unauthorized") && error.contains("HOME/logins"), "{error}");
 
     setup.machine.set(&format!("TF_TOKEN_{}", setup.registry.host()), "token");
     for header in ["Bearer token", LOGIN] {
-        setup.registry.server.fault(".zip", Fault::Demand(Some(header.to_owned())));
+        setup.registry.server.inject_fault(".zip", Fault::RequireAuth(Some(header.to_owned())));
         setup.install().await.unwrap();
     }
 }
@@ -155,10 +155,10 @@ async fn netrc_login_does_not_follow_redirects() {
     let (setup, storage) = (Setup::new(&authority).await, Setup::new(&authority).await.registry.server);
     setup.write_netrc(".netrc");
     let archive = Package::new("acme/random", "1.0.0").archive();
-    storage.fault("/", Fault::Instead(Reply::bytes(archive)));
-    setup.registry.server.fault(".zip", Fault::Instead(Reply::status(302).header("Location", &storage.url())));
+    storage.inject_fault("/", Fault::Respond(Reply::bytes(archive)));
+    setup.registry.server.inject_fault(".zip", Fault::Respond(Reply::status(302).header("Location", &storage.url())));
     setup.install().await.unwrap();
-    assert_eq!(storage.asked().into_iter().map(|request| request.authorization).collect::<Vec<_>>(), [None]);
+    assert_eq!(storage.requests().into_iter().map(|request| request.authorization).collect::<Vec<_>>(), [None]);
 }
 
 #[derive(Default)]
@@ -174,11 +174,11 @@ impl ProgressSink for Reports {
 async fn slow_download_reports_progress_without_timeout() {
     let mut setup = Setup::new(&Authority::new()).await;
     setup.machine.set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "2").set("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "2");
-    setup.registry.server.fault(".zip", Fault::Trickle(30, Duration::from_millis(100)));
+    setup.registry.server.inject_fault(".zip", Fault::Trickle(30, Duration::from_millis(100)));
     let reports = Arc::new(Reports::default());
     let install = || setup.machine.install(&setup.address, "");
     progress::report_to(reports.clone(), async { tokio::try_join!(install(), install()) }).await.unwrap();
-    assert_eq!(setup.registry.downloads(), 1);
+    assert_eq!(setup.registry.download_count(), 1);
     let reports = reports.0.lock().unwrap().join("\n");
     for expected in ["Downloading 0.0 of 0.0 MiB: terraform-provider-random", "Waiting for another", "Downloaded"] {
         assert!(reports.contains(expected), "{reports}");
@@ -189,7 +189,7 @@ async fn slow_download_reports_progress_without_timeout() {
 async fn stalled_download_times_out() {
     let mut setup = Setup::new(&Authority::new()).await;
     setup.machine.set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
-    setup.registry.server.fault(".zip", Fault::Trickle(1, Duration::from_secs(60)));
+    setup.registry.server.inject_fault(".zip", Fault::Trickle(1, Duration::from_secs(60)));
     let error = setup.install().await.unwrap_err();
     assert!(
         error.contains("stalled for 1s after 0 bytes (limit set by DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT)"),

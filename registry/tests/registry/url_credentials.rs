@@ -1,10 +1,10 @@
 //! Errors never show the credentials in a URL.
 
-use crate::machine::world;
+use crate::machine::setup_registry;
 
 #[tokio::test]
 async fn mirror_errors_omit_credentials() {
-    let (_authority, mirror, machine) = world().await;
+    let (_authority, mirror, machine) = setup_registry().await;
     let host = mirror.host();
     for url in [
         format!("https://reader:hunter2@{host}/mirror/"),
@@ -14,20 +14,20 @@ async fn mirror_errors_omit_credentials() {
         format!("reader:hunter2@{host}/mirror/"),
     ] {
         machine.configure(&format!("provider_installation {{ network_mirror {{ url = {url:?} }} }}"));
-        let error = machine.told(&format!("{host}/acme/none"), "").await;
+        let error = machine.install_report(&format!("{host}/acme/none"), "").await;
         assert!(error.contains("HOST/mirror/") && !error.contains("hunter2"), "{url}: {error}");
     }
 }
 
 #[tokio::test]
 async fn address_and_proxy_errors_omit_credentials() {
-    let (_authority, registry, mut machine) = world().await;
+    let (_authority, registry, mut machine) = setup_registry().await;
     let host = registry.host();
-    let error = machine.told(&format!("reader:hunter2@{host}/acme/none"), "").await;
+    let error = machine.install_report(&format!("reader:hunter2@{host}/acme/none"), "").await;
     assert!(error.contains("must not contain credentials") && !error.contains("hunter2"), "{error}");
 
     for proxy in [format!("ftp://reader:hunter2@{host}"), format!("http://reader:hunter2@{host}x")] {
-        let error = machine.set("HTTPS_PROXY", &proxy).told("registry.example/acme/none", "").await;
+        let error = machine.set("HTTPS_PROXY", &proxy).install_report("registry.example/acme/none", "").await;
         assert!(error.contains("HTTPS_PROXY") && !error.contains("hunter2"), "{proxy}: {error}");
     }
 }

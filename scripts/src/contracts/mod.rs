@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn generated_documents_are_up_to_date() {
-        let folder = denobridge_test_support::project().join("docs/reference");
+        let folder = denobridge_test_support::project_root().join("docs/reference");
         for contract in Contract::ALL {
             let (file, text) = (folder.join(contract.file_name()), contract.text());
             if std::env::var_os("UPDATE_EXPECT").is_some() {
@@ -90,22 +90,22 @@ mod tests {
 
     #[test]
     fn all_references_resolve() {
-        fn check(part: &Value, document: &Value) {
+        fn check_references(part: &Value, document: &Value) {
             match part {
                 Value::Object(members) => {
                     if let Some(Value::String(reference)) = members.get("$ref") {
                         let pointer = reference.strip_prefix('#').unwrap_or_default();
                         assert!(document.pointer(pointer).is_some(), "{reference}");
                     }
-                    members.values().for_each(|member| check(member, document));
+                    members.values().for_each(|member| check_references(member, document));
                 }
-                Value::Array(items) => items.iter().for_each(|item| check(item, document)),
+                Value::Array(items) => items.iter().for_each(|item| check_references(item, document)),
                 _ => {}
             }
         }
         for contract in Contract::ALL {
             let document = contract.document();
-            check(&document, &document);
+            check_references(&document, &document);
         }
     }
 }

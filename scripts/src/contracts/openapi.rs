@@ -8,21 +8,21 @@ use super::http_types::{
 };
 use super::package_types::{EvaluateParams, Evaluated, MigrateStateParams, Migrated};
 use super::types::{ConfigureParams, Nothing, PropsParams};
-use crate::typed::Description;
+use crate::package::Description;
 
 pub fn document() -> Value {
     let mut paths = Paths::new();
-    paths.health();
+    paths.add_health();
     paths.add::<ConfigureParams>(
         "/configure",
         "Sends the provider configuration to a script that requested it",
         |responses| {
-            responses.nothing("204", "The configuration was accepted");
+            responses.no_content("204", "The configuration was accepted");
         },
     );
     paths.add::<Nothing>("/schema", "Returns the script's schema, for typed packages", |responses| {
         responses.json::<Description>("200", "The script's schema");
-        responses.nothing("404", "The script does not declare a schema");
+        responses.no_content("404", "The script does not declare a schema");
     });
     paths.add::<Create>("/create", "Creates an object", |responses| {
         responses.json::<Created>("200", "The object was created");
@@ -35,18 +35,20 @@ pub fn document() -> Value {
     });
     paths.add::<Update>("/update", "Updates an object", |responses| {
         responses.json::<Updated>("200", "The object was updated");
-        responses.nothing("204", "The object was updated and its state is unchanged");
+        responses.no_content("204", "The object was updated and its state is unchanged");
         responses.json::<Failure>("422", "The change requires replacing the object");
     });
-    paths.add::<Delete>("/delete", "Deletes an object", |responses| responses.nothing("204", "The object was deleted"));
+    paths.add::<Delete>("/delete", "Deletes an object", |responses| {
+        responses.no_content("204", "The object was deleted")
+    });
     paths.add::<ModifyPlan>("/modify-plan", "Reviews a planned change", |responses| {
         responses.json::<PlanChanges>("200", "Modifications to the plan");
-        responses.nothing("204", "The plan is unchanged");
-        responses.nothing("404", "The script does not implement plan modification");
+        responses.no_content("204", "The plan is unchanged");
+        responses.no_content("404", "The script does not implement plan modification");
     });
     paths.add::<MigrateStateParams>("/migrate-state", "Migrates stored state to the current schema", |responses| {
         responses.json::<Migrated>("200", "The migrated attributes");
-        responses.nothing("404", "The script has no migration");
+        responses.no_content("404", "The script has no migration");
     });
     paths.add::<EvaluateParams>(
         "/evaluate",
@@ -60,11 +62,11 @@ pub fn document() -> Value {
     });
     paths.add::<Value>("/renew", "Renews an ephemeral resource", |responses| {
         responses.json::<Renewed>("200", "The ephemeral resource was renewed");
-        responses.nothing("404", "The script does not support renewal");
+        responses.no_content("404", "The script does not support renewal");
     });
     paths.add::<Value>("/close", "Closes an ephemeral resource", |responses| {
-        responses.nothing("204", "The ephemeral resource was closed");
-        responses.nothing("404", "The script does not implement `/close`");
+        responses.no_content("204", "The ephemeral resource was closed");
+        responses.no_content("404", "The script does not implement `/close`");
     });
     paths.add::<PropsParams>("/invoke", "Invokes an action", |responses| {
         responses.content::<Progress>(
@@ -101,7 +103,7 @@ impl Paths {
         Self { generator: super::generator(), paths: Map::new() }
     }
 
-    fn health(&mut self) {
+    fn add_health(&mut self) {
         let schema = self.generator.subschema_for::<Health>();
         let content = json!({ "application/json": { "schema": schema } });
         let ready = json!({ "description": "The script is ready and reports its capabilities", "content": content });
@@ -137,7 +139,7 @@ impl Responses<'_> {
         self.responses.insert(status.to_owned(), response);
     }
 
-    fn nothing(&mut self, status: &str, description: &str) {
+    fn no_content(&mut self, status: &str, description: &str) {
         self.responses.insert(status.to_owned(), json!({ "description": description }));
     }
 }

@@ -6,12 +6,13 @@ use serde_json::{Map, Value, json};
 use super::Contract;
 use super::package_types::{EvaluateParams, Evaluated, MigrateStateParams, Migrated};
 use super::types::*;
-use crate::typed::Description;
+use crate::package::Description;
 
 /// The methods of a kind of script.
 pub fn document(contract: Contract) -> Value {
     let mut methods = Methods::new();
-    methods.call::<HealthParams, Health>("health", "Checks that the script is ready. Called first in every process.");
+    methods
+        .required::<HealthParams, Health>("health", "Checks that the script is ready. Called first in every process.");
     methods.optional::<ConfigureParams, Ignored>(
         "configure",
         "Sends the provider configuration. Called once per process, before other methods, if `health` returned \
@@ -23,15 +24,15 @@ pub fn document(contract: Contract) -> Value {
          permissions.",
     );
     match contract {
-        Contract::Resource => resource(&mut methods),
-        Contract::Datasource => methods.call::<PropsParams, Data>("read", "Reads the data source."),
+        Contract::Resource => add_resource_methods(&mut methods),
+        Contract::Datasource => methods.required::<PropsParams, Data>("read", "Reads the data source."),
         Contract::Ephemeral => {
-            methods.call::<PropsParams, Opened>("open", "Opens the ephemeral resource.");
+            methods.required::<PropsParams, Opened>("open", "Opens the ephemeral resource.");
             methods.optional::<PrivateParams, OrNull<Renewed>>("renew", "Renews the ephemeral resource.");
             methods.optional::<PrivateParams, OrNull<Done>>("close", "Closes the ephemeral resource.");
         }
-        Contract::Action => methods.call::<PropsParams, OrNull<Done>>("invoke", "Invokes the action."),
-        Contract::Function => methods.call::<CallParams, Data>("call", "Calls one of the script's functions."),
+        Contract::Action => methods.required::<PropsParams, OrNull<Done>>("invoke", "Invokes the action."),
+        Contract::Function => methods.required::<CallParams, Data>("call", "Calls one of the script's functions."),
         Contract::Http => {}
     }
     if matches!(contract, Contract::Resource | Contract::Datasource | Contract::Ephemeral) {
@@ -47,8 +48,8 @@ pub fn document(contract: Contract) -> Value {
     );
     methods.notification::<ProgressParams>("invokeProgress", "Reports the progress of a request.", "script to bridge");
     methods.request::<LockParams>("lock", "Waits until no other call holds the key.");
-    methods.call::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");
-    let title = format!("Script contract: {}", name(contract));
+    methods.required::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");
+    let title = format!("Script contract: {}", contract_name(contract));
     json!({
         "openrpc": "1.3.2",
         "info": {
@@ -62,7 +63,7 @@ pub fn document(contract: Contract) -> Value {
     })
 }
 
-fn name(contract: Contract) -> &'static str {
+fn contract_name(contract: Contract) -> &'static str {
     match contract {
         Contract::Resource => "resource",
         Contract::Datasource => "data source",
@@ -73,16 +74,16 @@ fn name(contract: Contract) -> &'static str {
     }
 }
 
-fn resource(methods: &mut Methods) {
-    methods.call::<CreateParams, Created>("create", "Creates an object.");
+fn add_resource_methods(methods: &mut Methods) {
+    methods.required::<CreateParams, Created>("create", "Creates an object.");
     methods.notification::<ReportIdParams>(
         "reportId",
         "Reports the ID during `create`, so that the object is stored even if the call fails.",
         "script to bridge",
     );
-    methods.call::<ReadParams, Found>("read", "Reads the current props and state of an object.");
-    methods.call::<UpdateParams, Updated>("update", "Updates an object.");
-    methods.call::<DeleteParams, OrNull<Done>>("delete", "Deletes an object.");
+    methods.required::<ReadParams, Found>("read", "Reads the current props and state of an object.");
+    methods.required::<UpdateParams, Updated>("update", "Updates an object.");
+    methods.required::<DeleteParams, OrNull<Done>>("delete", "Deletes an object.");
     methods.optional::<ModifyPlanParams, OrNull<PlanChanges>>("modifyPlan", "Reviews a planned change.");
     methods.optional::<MigrateStateParams, Migrated>("migrateState", "Migrates stored state to the current schema.");
     methods.optional::<ListParams, Page>("list", "Lists existing objects.");
@@ -99,7 +100,7 @@ impl Methods {
     }
 
     /// Adds a required method.
-    fn call<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
+    fn required<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
         let result = self.generator.subschema_for::<R>();
         let result = json!({ "name": format!("{name}Result"), "schema": result });
         self.add::<P>(name, summary, [("result", result)]);
@@ -107,7 +108,7 @@ impl Methods {
 
     /// Adds a method for which a script may return "Method not found".
     fn optional<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
-        self.call::<P, R>(name, &format!("{summary} This method is optional."));
+        self.required::<P, R>(name, &format!("{summary} This method is optional."));
         if let Some(Value::Object(method)) = self.methods.last_mut() {
             method.insert("errors".to_owned(), json!([{ "code": -32601, "message": "Method not found" }]));
         }
@@ -115,7 +116,7 @@ impl Methods {
 
     /// Adds a method that the script calls.
     fn request<P: JsonSchema>(&mut self, name: &str, summary: &str) {
-        self.call::<P, Ignored>(name, summary);
+        self.required::<P, Ignored>(name, summary);
         if let Some(Value::Object(method)) = self.methods.last_mut() {
             method.insert("x-direction".to_owned(), json!("script to bridge"));
         }

@@ -10,7 +10,7 @@ use super::fields::Builder;
 use super::naming::{ROOT, component_token};
 use super::{BridgedOptions, BridgedRefinements, Repair, kinds, services, tokens};
 use crate::error::{GenerateError, SchemaError, skip_invalid};
-use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, Returns, own_inputs};
+use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, Returns, pulumi_only_inputs};
 use crate::native::ComponentKind;
 
 /// The provider configuration and the components that pass the package's filters.
@@ -92,7 +92,7 @@ impl Components {
         let names = match component.kind.schema_kind() {
             Some(kind) => {
                 let schema = self.catalog.get(kind, &component.type_name)?;
-                self.build(component, &schema.ok_or_else(|| component.missing())?.block)?
+                self.build(component, &schema.ok_or_else(|| component.missing_schema_error())?.block)?
             }
             None => self.build_function(component)?,
         };
@@ -100,7 +100,7 @@ impl Components {
     }
 
     /// Returns the tables for a block that the caller decoded. They are cached only if a list resource reuses them.
-    pub(super) fn names_of_block(
+    pub(super) fn names_for_block(
         &self,
         component: &Component,
         block: &Block,
@@ -118,7 +118,7 @@ impl Components {
     }
 
     pub(super) fn signature(&self, function: &Component) -> Result<&FunctionSignature, CatalogError> {
-        self.catalog.functions().get(&function.type_name).ok_or_else(|| function.missing())
+        self.catalog.functions().get(&function.type_name).ok_or_else(|| function.missing_schema_error())
     }
 
     pub(super) fn builder(&self) -> Builder<'_> {
@@ -126,11 +126,11 @@ impl Components {
     }
 
     fn build(&self, component: &Component, block: &Block) -> Result<ComponentNames, GenerateError> {
-        let (builder, place, type_name) = (self.builder(), component.place(), &component.type_name);
+        let (builder, place, type_name) = (self.builder(), component.describe(), &component.type_name);
         let (fields, id) = match component.kind {
             ComponentKind::Resource => builder.resource(type_name, block, &place)?,
             ComponentKind::DataSource => (builder.block(block, &place, 0)?, ResourceId::Absent),
-            kind => (builder.of_kind(kind, block, &place)?, ResourceId::Absent),
+            kind => (builder.extra_kind_table(kind, block, &place)?, ResourceId::Absent),
         };
         let mut names = ComponentNames { id, ..component.with_fields(fields) };
         if component.kind == ComponentKind::ListResource {
@@ -141,7 +141,7 @@ impl Components {
     }
 
     fn build_function(&self, component: &Component) -> Result<ComponentNames, GenerateError> {
-        let (fields, returns) = self.builder().function(self.signature(component)?, &component.place())?;
+        let (fields, returns) = self.builder().function(self.signature(component)?, &component.describe())?;
         let parameters = fields.iter().map(|field| Arc::clone(&field.terraform)).collect();
         Ok(ComponentNames { parameters, returns, ..component.with_fields(Arc::new(ObjectNames::new(fields))) })
     }
@@ -187,13 +187,13 @@ impl NameSource for Components {
 
 impl Component {
     /// Describes the component in messages.
-    pub(super) fn place(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         format!("{} {}", self.kind, self.type_name)
     }
 
     /// The error for a catalog that lists the component but has no schema for it.
-    pub(super) fn missing(&self) -> CatalogError {
-        CatalogError::Invalid(format!("the provider declares no schema for {}", self.place()))
+    pub(super) fn missing_schema_error(&self) -> CatalogError {
+        CatalogError::Invalid(format!("the provider declares no schema for {}", self.describe()))
     }
 
     fn with_fields(&self, fields: Arc<ObjectNames>) -> ComponentNames {
@@ -202,7 +202,7 @@ impl Component {
             token: Arc::clone(&self.token),
             type_name: Arc::clone(&self.type_name),
             fields,
-            own: own_inputs(self.kind),
+            own: pulumi_only_inputs(self.kind),
             parameters: Arc::default(),
             returns: Returns::Fields,
             id: ResourceId::Absent,

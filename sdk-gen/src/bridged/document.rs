@@ -8,7 +8,7 @@ use std::rc::Rc;
 use super::module::Module;
 use super::template::{Definition, NamedType, Template, Types, write_escaped};
 use super::writer::Context;
-use super::{Repair, distinct, sharing};
+use super::{Repair, collisions, sharing};
 use crate::error::SchemaError;
 use crate::languages::dotnet;
 use crate::package::spec::PackageSpec;
@@ -46,7 +46,7 @@ impl<'c> Document<'c> {
 
     fn merge(&mut self, mut module: Module) -> serde_json::Result<()> {
         if self.context.repairs.contains(Repair::DistinctTypes) {
-            distinct::rename_collisions(&mut module, &self.types)?;
+            collisions::rename_collisions(&mut module, &self.types)?;
         }
         if self.context.repairs.contains(Repair::DotnetMembers) {
             rename_dotnet_members(&mut module);

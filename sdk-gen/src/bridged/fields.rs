@@ -11,9 +11,9 @@ use denobridge_core::schema::{
     Nesting,
 };
 
-use super::identifiers::{self, Renamed};
-use super::naming::{camel, property_name, upper_first};
-use super::repeated::{Part, TableCache};
+use super::identifiers::{self, Renames};
+use super::naming::{property_name, to_camel_case, upper_first};
+use super::table_cache::{Part, TableCache};
 use super::{BridgedOptions, Repair, Repairs};
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, ResourceId, Returns, Shape, Source, wrap};
@@ -33,7 +33,7 @@ pub(super) struct Builder<'s> {
 }
 
 /// Replaces a name that Pulumi rejects at any level: the reserved word, or a name without an ASCII letter.
-fn usable(name: &str) -> Option<&'static str> {
+fn replacement_name(name: &str) -> Option<&'static str> {
     match name {
         PULUMI => Some("pulumiInfo"),
         _ if !name.contains(|c: char| c.is_ascii_alphabetic()) => Some("value"),
@@ -45,7 +45,7 @@ fn usable(name: &str) -> Option<&'static str> {
 /// name and the others are numbered.
 fn make_distinct(fields: &mut [Field]) {
     for field in fields.iter_mut() {
-        if let Some(name) = usable(&field.pulumi) {
+        if let Some(name) = replacement_name(&field.pulumi) {
             field.pulumi = name.into();
         }
     }
@@ -71,7 +71,7 @@ fn make_distinct(fields: &mut [Field]) {
 
 /// The owner of a type, which determines the optional fields of its objects.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum TypesOf {
+enum TypeOwner {
     /// SDKv2 does not declare optional fields in attribute types. If none is declared, all are treated as optional.
     Attributes,
     Functions,
@@ -104,11 +104,11 @@ impl<'s> Builder<'s> {
     /// Builds the table, applying the `identifiers` repair if it is enabled.
     fn with_identifiers(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
         let renamed = self.repair_identifiers(&mut fields, identifiers::repair_properties);
-        Arc::new(ObjectNames::new(fields).with_renamed(renamed))
+        Arc::new(ObjectNames::new(fields).with_renames(renamed))
     }
 
-    fn repair_identifiers(&self, fields: &mut [Field], repair: fn(&mut [Field]) -> Renamed) -> Renamed {
-        let renamed = if self.repairs.has_identifiers() { repair(fields) } else { Renamed::new() };
+    fn repair_identifiers(&self, fields: &mut [Field], repair: fn(&mut [Field]) -> Renames) -> Renames {
+        let renamed = if self.repairs.has_identifiers() { repair(fields) } else { Renames::new() };
         self.renamed.fetch_or(!renamed.is_empty(), Ordering::Relaxed);
         renamed
     }
@@ -133,9 +133,9 @@ impl<'s> Builder<'s> {
         place: &str,
         depth: usize,
     ) -> Result<Field, SchemaError> {
-        let inside = inside(place, &attribute.name, depth)?;
+        let inside = nested_location(place, &attribute.name, depth)?;
         let (shape, source) = match &attribute.ty {
-            AttributeType::Plain(ty) => (self.shape(ty, TypesOf::Attributes, &inside, depth + 1)?, Source::Attribute),
+            AttributeType::Plain(ty) => (self.shape(ty, TypeOwner::Attributes, &inside, depth + 1)?, Source::Attribute),
             AttributeType::Nested(nested) => {
                 let object = self.cache.get_or_build(Part::Attributes(&nested.attributes), depth, || {
                     let taken = nested.attributes.iter().map(|attribute| &*attribute.name).collect();
@@ -164,7 +164,7 @@ impl<'s> Builder<'s> {
         place: &str,
         depth: usize,
     ) -> Result<Field, SchemaError> {
-        let content = self.block(&nested.block, &inside(place, &nested.name, depth)?, depth + 1)?;
+        let content = self.block(&nested.block, &nested_location(place, &nested.name, depth)?, depth + 1)?;
         let flattened = nested.max_items == 1 && matches!(nested.nesting, Nesting::List | Nesting::Set);
         let field = field(&nested.name, taken, wrap(nested.nesting, Shape::Object(content)), flattened);
         Ok(Field {
@@ -178,7 +178,7 @@ impl<'s> Builder<'s> {
         })
     }
 
-    fn shape(&self, ty: &Type, of: TypesOf, place: &str, depth: usize) -> Result<Shape, SchemaError> {
+    fn shape(&self, ty: &Type, of: TypeOwner, place: &str, depth: usize) -> Result<Shape, SchemaError> {
         check_depth(place, depth)?;
         let element = |ty: &Type| Ok(Arc::new(self.shape(ty, of, place, depth + 1)?));
         Ok(match ty {
@@ -192,8 +192,8 @@ impl<'s> Builder<'s> {
             Type::Object(object) => {
                 let build = || self.object_type(object, of, place, depth);
                 Shape::Object(match of {
-                    TypesOf::Attributes => self.cache.get_or_build(Part::Type(Arc::clone(object)), depth, build)?,
-                    TypesOf::Functions => build()?,
+                    TypeOwner::Attributes => self.cache.get_or_build(Part::Type(Arc::clone(object)), depth, build)?,
+                    TypeOwner::Functions => build()?,
                 })
             }
             Type::Tuple(elements) if self.repairs.contains(Repair::Tuples) => {
@@ -211,14 +211,14 @@ impl<'s> Builder<'s> {
     fn object_type(
         &self,
         object: &ObjectType,
-        of: TypesOf,
+        of: TypeOwner,
         place: &str,
         depth: usize,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
         let taken = object.attributes.keys().map(|name| &**name).collect();
-        let all_optional = of == TypesOf::Attributes && object.optional.is_empty();
+        let all_optional = of == TypeOwner::Attributes && object.optional.is_empty();
         let members = object.attributes.iter().map(|(name, ty)| {
-            let shape = self.shape(ty, of, &inside(place, name, depth)?, depth + 1)?;
+            let shape = self.shape(ty, of, &nested_location(place, name, depth)?, depth + 1)?;
             let optional = all_optional || object.optional.contains(name);
             let member = field(name, &taken, shape, false);
             Ok(Field { optional, required: !optional, ..member })
@@ -245,11 +245,13 @@ impl<'s> Builder<'s> {
                         id = ResourceId::Computed;
                         continue;
                     }
-                    field.pulumi = self.first_free(&self.id_names(type_name), &taken, place, "id")?;
-                    id = self.id_of(field);
+                    field.pulumi = self.first_free_name(&self.id_name_candidates(type_name), &taken, place, "id")?;
+                    id = self.id_source(field);
                 }
-                "urn" => field.pulumi = self.first_free(&[format!("{}_urn", self.package)], &taken, place, "urn")?,
-                PULUMI => field.pulumi = self.first_free(&["pulumi_info".to_owned()], &taken, place, PULUMI)?,
+                "urn" => {
+                    field.pulumi = self.first_free_name(&[format!("{}_urn", self.package)], &taken, place, "urn")?
+                }
+                PULUMI => field.pulumi = self.first_free_name(&["pulumi_info".to_owned()], &taken, place, PULUMI)?,
                 "name" if field.ty == Type::String && (field.optional || field.required) => {
                     let autonamed = Annotations { autonamed: true, ..Annotations::default() };
                     field.annotations = Some(Arc::new(autonamed));
@@ -261,7 +263,7 @@ impl<'s> Builder<'s> {
     }
 
     /// The table of a component kind that the Go bridge does not support. Reserved names follow the native rules.
-    pub(super) fn of_kind(
+    pub(super) fn extra_kind_table(
         &self,
         kind: ComponentKind,
         block: &'s Block,
@@ -289,7 +291,7 @@ impl<'s> Builder<'s> {
         let mut fields = vec![found("display_name", "displayName", Shape::String)];
         if let Some(identity) = identity {
             let identity =
-                self.shape(&identity.implied_type(), TypesOf::Functions, &inside(place, "identity", 0)?, 1)?;
+                self.shape(&identity.implied_type(), TypeOwner::Functions, &nested_location(place, "identity", 0)?, 1)?;
             fields.push(found("identity", "identity", identity));
         }
         if let Some(object) = resource {
@@ -301,7 +303,7 @@ impl<'s> Builder<'s> {
         Ok(Arc::new(ObjectNames::new(vec![found("results", "results", results)])))
     }
 
-    fn id_names(&self, type_name: &str) -> [String; 4] {
+    fn id_name_candidates(&self, type_name: &str) -> [String; 4] {
         let package = self.package.replace('-', "_");
         let stripped = type_name.strip_prefix(self.prefix).filter(|rest| !rest.is_empty()).unwrap_or(type_name);
         let resource = stripped.trim_start_matches('_');
@@ -313,14 +315,14 @@ impl<'s> Builder<'s> {
         ]
     }
 
-    fn id_of(&self, field: &Field) -> ResourceId {
+    fn id_source(&self, field: &Field) -> ResourceId {
         let given = field.required || (field.optional && field.computed);
         let text = matches!(field.ty, Type::String | Type::Number | Type::Bool) && !field.sensitive;
         let repaired = text && self.repairs.contains(Repair::ResourceIds);
         if given || repaired { ResourceId::Property } else { ResourceId::Absent }
     }
 
-    fn first_free(
+    fn first_free_name(
         &self,
         candidates: &[String],
         taken: &BTreeSet<Arc<str>>,
@@ -328,7 +330,7 @@ impl<'s> Builder<'s> {
         attribute: &str,
     ) -> Result<Arc<str>, SchemaError> {
         let free = candidates.iter().find(|candidate| !taken.contains(candidate.as_str()));
-        free.map(|name| camel(name).into()).ok_or_else(|| SchemaError::NoFreeName {
+        free.map(|name| to_camel_case(name).into()).ok_or_else(|| SchemaError::NoFreeName {
             place: place.to_owned(),
             attribute: attribute.to_owned(),
             tried: candidates.join(", "),
@@ -352,14 +354,15 @@ impl<'s> Builder<'s> {
             fields.push(Field { optional: true, ..field });
         }
         self.repair_identifiers(&mut fields, identifiers::repair_parameters);
-        let returns = match self.shape(&signature.returns, TypesOf::Functions, &inside(place, "result", 0)?, 1)? {
-            Shape::Object(names) => Returns::Object(names),
-            shape => {
-                let ty = signature.returns.without_optional();
-                let field = Field::new(native::RESULT.into(), native::RESULT.into(), ty, shape);
-                Returns::Value(Box::new(Field { computed: true, ..field }))
-            }
-        };
+        let returns =
+            match self.shape(&signature.returns, TypeOwner::Functions, &nested_location(place, "result", 0)?, 1)? {
+                Shape::Object(names) => Returns::Object(names),
+                shape => {
+                    let ty = signature.returns.without_optional();
+                    let field = Field::new(native::RESULT.into(), native::RESULT.into(), ty, shape);
+                    Returns::Value(Box::new(Field { computed: true, ..field }))
+                }
+            };
         Ok((fields, returns))
     }
 
@@ -371,14 +374,15 @@ impl<'s> Builder<'s> {
         before: &[Field],
         place: &str,
     ) -> Result<Field, SchemaError> {
-        let camel = camel(&parameter.name);
-        let repaired = usable(&camel).filter(|_| self.repairs.contains(Repair::PropertyNames)).map(str::to_owned);
+        let camel = to_camel_case(&parameter.name);
+        let repaired =
+            replacement_name(&camel).filter(|_| self.repairs.contains(Repair::PropertyNames)).map(str::to_owned);
         let base = if camel.is_empty() { format!("arg{}", before.len() + 1) } else { repaired.unwrap_or(camel) };
         let taken = |name: &str| before.iter().any(|field| &*field.pulumi == name);
         let numbered = (2..).map(|number| format!("{base}{number}"));
         let name: Arc<str> =
             std::iter::once(base.clone()).chain(numbered).find(|name| !taken(name)).unwrap_or_default().into();
-        let shape = self.shape(&ty, TypesOf::Functions, &inside(place, &parameter.name, 0)?, 1)?;
+        let shape = self.shape(&ty, TypeOwner::Functions, &nested_location(place, &parameter.name, 0)?, 1)?;
         let known = parameter.name.is_empty() || before.iter().any(|field| field.terraform == parameter.name);
         let terraform = if known { Arc::clone(&name) } else { Arc::clone(&parameter.name) };
         Ok(Field::new(terraform, name, ty.without_optional(), shape))
@@ -390,10 +394,10 @@ fn field(name: &Arc<str>, taken: &BTreeSet<&str>, shape: Shape, flattened: bool)
     let is_array = matches!(shape, Shape::List(_) | Shape::Set(_)) && !flattened;
     let pulumi: Arc<str> = property_name(name, is_array.then_some(taken)).into();
     let ty = shape.ty();
-    Field { flattened, script: camel(name).into(), ..Field::new(Arc::clone(name), pulumi, ty, shape) }
+    Field { flattened, script: to_camel_case(name).into(), ..Field::new(Arc::clone(name), pulumi, ty, shape) }
 }
 
-fn inside(place: &str, name: &str, depth: usize) -> Result<String, SchemaError> {
+fn nested_location(place: &str, name: &str, depth: usize) -> Result<String, SchemaError> {
     let separator = if depth == 0 { ", " } else { "." };
     let inside = [place, separator, name].concat();
     check_depth(&inside, depth)?;

@@ -31,11 +31,11 @@ pub(super) fn package_schema(
     document.add(package::provider(context, &components.provider, settings, &mut spec))?;
     document.add(package::configuration(context, &components.provider, settings, &mut spec))?;
     for component in by_precedence(components) {
-        match skip_invalid(module_of(components, component, Context { module: &component.module, ..context })) {
+        match skip_invalid(build_module(components, component, Context { module: &component.module, ..context })) {
             Ok(Some(module)) if components.refinements.modules => {
                 let listed = components.resource(&component.type_name);
                 let listed = listed.filter(|_| component.kind == ComponentKind::ListResource);
-                document.add_shared(in_service(module, component), listed.map(|resource| &*resource.token))?;
+                document.add_shared(adapt_for_service(module, component), listed.map(|resource| &*resource.token))?;
             }
             Ok(module) => document.add(module.unwrap_or_default())?,
             // If several components fail, report the same one as `generate_bridged`.
@@ -54,7 +54,7 @@ pub(super) fn package_schema(
 
 /// Adds the aliases, and avoids the function signatures that Pulumi's generators fail on. Without modules, either
 /// would change existing SDKs.
-fn in_service(mut module: Module, component: &Component) -> Module {
+fn adapt_for_service(mut module: Module, component: &Component) -> Module {
     for resource in module.resources.values_mut() {
         resource.aliases.extend(component.alias.iter().map(|token| AliasSpec { token: token.to_string() }));
     }
@@ -84,14 +84,15 @@ fn by_precedence(components: &Components) -> impl Iterator<Item = &Component> {
     all.into_iter().rev()
 }
 
-fn module_of(components: &Components, component: &Component, context: Context<'_>) -> Result<Module, GenerateError> {
+fn build_module(components: &Components, component: &Component, context: Context<'_>) -> Result<Module, GenerateError> {
     let Some(kind) = component.kind.schema_kind() else {
         let signature = components.signature(component)?;
-        let (parameters, returns) = components.builder().function(signature, &component.place())?;
+        let (parameters, returns) = components.builder().function(signature, &component.describe())?;
         return Ok(module::function(context, &component.name, &parameters, &returns, signature)?);
     };
-    let schema = components.catalog.decode(kind, &component.type_name)?.ok_or_else(|| component.missing())?;
-    let names = components.names_of_block(component, &schema.block)?;
+    let schema =
+        components.catalog.decode(kind, &component.type_name)?.ok_or_else(|| component.missing_schema_error())?;
+    let names = components.names_for_block(component, &schema.block)?;
     Ok(match component.kind {
         ComponentKind::Resource => module::resource(context, &component.name, &names, &schema.block),
         ComponentKind::DataSource => module::data_source(context, &component.name, &names, &schema.block),

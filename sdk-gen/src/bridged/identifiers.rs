@@ -5,28 +5,28 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::naming::{lower_first, pascal};
-use super::types::table_inside;
+use super::naming::{lower_first, to_pascal_case};
+use super::types::nested_table;
 use crate::languages;
 use crate::names::Field;
 use crate::native::{self, Level};
 
 /// New names, keyed by the old ones.
-pub(super) type Renamed = BTreeMap<Arc<str>, Arc<str>>;
+pub(super) type Renames = BTreeMap<Arc<str>, Arc<str>>;
 
 /// Renames the invalid properties of one object.
-pub(super) fn repair_properties(fields: &mut [Field]) -> Renamed {
+pub(super) fn repair_properties(fields: &mut [Field]) -> Renames {
     repair(fields, is_reserved)
 }
 
 /// Renames the invalid parameters of a function. SDK generators do not escape keywords in parameter lists.
-pub(super) fn repair_parameters(fields: &mut [Field]) -> Renamed {
+pub(super) fn repair_parameters(fields: &mut [Field]) -> Renames {
     repair(fields, |name| is_reserved(name) || languages::is_keyword(name))
 }
 
-fn repair(fields: &mut [Field], is_reserved: fn(&str) -> bool) -> Renamed {
+fn repair(fields: &mut [Field], is_reserved: fn(&str) -> bool) -> Renames {
     if fields.iter().all(has_valid_name) {
-        return Renamed::new();
+        return Renames::new();
     }
     let (valid, mut invalid): (Vec<_>, Vec<_>) = fields.iter_mut().partition(|field| has_valid_name(field));
     let mut taken: BTreeSet<_> = valid.iter().map(|field| collision_key(&field.pulumi)).collect();
@@ -51,12 +51,12 @@ fn has_valid_name(field: &Field) -> bool {
     let is_letter = |character: char| character.is_alphabetic() || character == '_';
     name.starts_with(is_letter)
         && name.chars().all(|character| is_letter(character) || character.is_ascii_digit())
-        && (name.is_ascii() || table_inside(&field.shape).is_none())
+        && (name.is_ascii() || nested_table(&field.shape).is_none())
 }
 
 /// `with-dash` → `withDash`, `6qi` → `sixQi`, `$ref` → `ref`.
 fn identifier(name: &str) -> String {
-    let words = pascal(&name.replace(|character: char| !character.is_ascii_alphanumeric(), "_"));
+    let words = to_pascal_case(&name.replace(|character: char| !character.is_ascii_alphanumeric(), "_"));
     if words.is_empty() { "value".to_owned() } else { lower_first(&words) }
 }
 

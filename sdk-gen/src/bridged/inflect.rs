@@ -53,7 +53,7 @@ const IRREGULAR_SINGULARS: &[(&str, &str)] =
     &[("foe", "foes"), ("wave", "waves"), ("curve", "curves"), ("cache", "caches")];
 
 /// Uninflected names.
-const UNCHANGED: &str = "amoyese bison borghese bream breeches britches buffalo cantus carp chassis clippers cod coitus \
+const UNINFLECTED: &str = "amoyese bison borghese bream breeches britches buffalo cantus carp chassis clippers cod coitus \
                          congoese contretemps corps debris diabetes djinn eland elk equipment faroese flounder \
                          foochowese gallows genevese genoese gilbertese graffiti headquarters herpes hijinks \
                          hottentotese information innings jackanapes kiplingese kongoese lucchese mackerel maltese mews \
@@ -63,60 +63,62 @@ const UNCHANGED: &str = "amoyese bison borghese bream breeches britches buffalo 
                          wildebeest yengeese";
 
 /// Suffixes of uninflected names.
-const UNCHANGED_ENDINGS: &[&str] =
+const UNINFLECTED_SUFFIXES: &[&str] =
     &["media", "nese", "rese", "lese", "mese", "deer", "fish", "measles", "ois", "pox", "sheep"];
 
 /// Nouns in `-us` with a plural in `-i`.
-const LATIN: &[&str] =
+const LATIN_NOUNS: &[&str] =
     &["alumn", "bacill", "cact", "foc", "fung", "nucle", "radi", "stimul", "syllab", "termin", "vir"];
 
 /// The plural of a name in snake case.
 pub(super) fn plural(name: &str) -> String {
     let pairs = IRREGULAR.iter().map(|(singular, plural)| (*singular, *plural));
-    irregular(name, pairs)
-        .or_else(|| (has_one_form(name) || name.eq_ignore_ascii_case("people")).then(|| name.to_owned()))
+    inflect_irregular(name, pairs)
+        .or_else(|| (is_uninflected(name) || name.eq_ignore_ascii_case("people")).then(|| name.to_owned()))
         .unwrap_or_else(|| regular_plural(name))
 }
 
 /// The singular of a name in camel case.
 pub(super) fn singular(name: &str) -> String {
     let pairs = IRREGULAR.iter().chain(IRREGULAR_SINGULARS).map(|(singular, plural)| (*plural, *singular));
-    irregular(name, pairs)
-        .or_else(|| (has_one_form(name) || ends(name, "ss")).then(|| name.to_owned()))
+    inflect_irregular(name, pairs)
+        .or_else(|| (is_uninflected(name) || ends_with_ignore_case(name, "ss")).then(|| name.to_owned()))
         .unwrap_or_else(|| regular_singular(name))
 }
 
 /// Inflects an irregular word at the end of a name. As in the Go package, the result takes its first letter from the
 /// start of the whole name.
-fn irregular<'w>(name: &str, pairs: impl Iterator<Item = (&'w str, &'w str)>) -> Option<String> {
+fn inflect_irregular<'w>(name: &str, pairs: impl Iterator<Item = (&'w str, &'w str)>) -> Option<String> {
     let starts_word = |before: &str| !before.ends_with(|last: char| last.is_ascii_alphanumeric() || last == '_');
     // The longest text before the word is tried first, so the shortest word wins.
-    let found = pairs.filter_map(|(word, other)| Some((strip(name, word)?, other)));
+    let found = pairs.filter_map(|(word, other)| Some((strip_suffix_ignore_case(name, word)?, other)));
     let (before, other) = found.filter(|(before, _)| starts_word(before)).max_by_key(|(before, _)| before.len())?;
     Some(format!("{before}{}{}", name.get(..1)?, other.get(1..)?))
 }
 
-fn has_one_form(name: &str) -> bool {
-    static WORDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| UNCHANGED.split_ascii_whitespace().collect());
+fn is_uninflected(name: &str) -> bool {
+    static WORDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| UNINFLECTED.split_ascii_whitespace().collect());
     WORDS.contains(name.to_ascii_lowercase().as_str())
         || name.eq_ignore_ascii_case("sea bass")
-        || UNCHANGED_ENDINGS.iter().any(|ending| ends(name, ending))
+        || UNINFLECTED_SUFFIXES.iter().any(|ending| ends_with_ignore_case(name, ending))
 }
 
 fn is_latin(stem: &str) -> bool {
-    LATIN.iter().any(|latin| ends(stem, latin))
+    LATIN_NOUNS.iter().any(|latin| ends_with_ignore_case(stem, latin))
 }
 
 fn regular_plural(name: &str) -> String {
-    let consonant = |before: &str| before.ends_with(|c: char| !"aeiouyAEIOUY".contains(c)) || ends(before, "qu");
+    let consonant =
+        |before: &str| before.ends_with(|c: char| !"aeiouyAEIOUY".contains(c)) || ends_with_ignore_case(before, "qu");
     // `kept` counts letters from the start of the suffix.
     let replaced = |ending: &str, kept: usize, with: &str| {
-        strip(name, ending).and_then(|before| Some(format!("{}{with}", name.get(..before.len() + kept)?)))
+        strip_suffix_ignore_case(name, ending)
+            .and_then(|before| Some(format!("{}{with}", name.get(..before.len() + kept)?)))
     };
     if let Some(plural) = replaced("status", 1, "tatuses") {
         return plural;
     }
-    if ends(name, "quiz") {
+    if ends_with_ignore_case(name, "quiz") {
         return format!("{name}zes");
     }
     if name.eq_ignore_ascii_case("ox") {
@@ -129,35 +131,36 @@ fn regular_plural(name: &str) -> String {
     if let Some(plural) = mouse.or(matrix) {
         return plural;
     }
-    if ["x", "ch", "ss", "sh"].iter().any(|ending| ends(name, ending)) {
+    if ["x", "ch", "ss", "sh"].iter().any(|ending| ends_with_ignore_case(name, ending)) {
         return format!("{name}es");
     }
-    if let Some(before) = strip(name, "y").filter(|before| consonant(before)) {
+    if let Some(before) = strip_suffix_ignore_case(name, "y").filter(|before| consonant(before)) {
         return format!("{before}ies");
     }
     // The Go rule refers to a missing capture group, so `archive` becomes `arc`.
-    if let Some(before) = strip(name, "hive") {
+    if let Some(before) = strip_suffix_ignore_case(name, "hive") {
         return before.to_owned();
     }
-    let knife = strip(name, "fe").filter(|before| before.ends_with(|c: char| !"fF".contains(c)));
-    let half = strip(name, "f").filter(|before| ["l", "r", "e"].iter().any(|ending| ends(before, ending)));
+    let knife = strip_suffix_ignore_case(name, "fe").filter(|before| before.ends_with(|c: char| !"fF".contains(c)));
+    let half = strip_suffix_ignore_case(name, "f")
+        .filter(|before| ["l", "r", "e"].iter().any(|ending| ends_with_ignore_case(before, ending)));
     if let Some(before) = knife.or(half) {
         return format!("{before}ves");
     }
-    if let Some(before) = strip(name, "sis") {
+    if let Some(before) = strip_suffix_ignore_case(name, "sis") {
         return format!("{before}ses");
     }
     let rules = [("tum", 1, "a"), ("ium", 1, "a"), ("person", 1, "eople"), ("man", 1, "en"), ("child", 1, "hildren")];
     let rules = rules.iter().chain(&[("buffalo", 6, "oes"), ("tomato", 5, "oes")]);
-    let latin = || strip(name, "us").filter(|stem| is_latin(stem)).map(|stem| format!("{stem}i"));
+    let latin = || strip_suffix_ignore_case(name, "us").filter(|stem| is_latin(stem)).map(|stem| format!("{stem}i"));
     let mut rules = rules.filter_map(|(ending, kept, with)| replaced(ending, *kept, with));
     if let Some(plural) = rules.next().or_else(latin) {
         return plural;
     }
-    if let Some(before) = strip(name, "us") {
+    if let Some(before) = strip_suffix_ignore_case(name, "us") {
         return format!("{before}uses");
     }
-    if ends(name, "alias") {
+    if ends_with_ignore_case(name, "alias") {
         return format!("{name}es");
     }
     if let Some(plural) = ["axis", "crisis", "testis"].iter().find_map(|word| replaced(word, word.len() - 2, "es")) {
@@ -169,7 +172,8 @@ fn regular_plural(name: &str) -> String {
 fn regular_singular(name: &str) -> String {
     // `kept` counts letters from the start of the suffix.
     let replaced = |ending: &str, kept: usize, with: &str| {
-        strip(name, ending).and_then(|before| Some(format!("{}{with}", name.get(..before.len() + kept)?)))
+        strip_suffix_ignore_case(name, ending)
+            .and_then(|before| Some(format!("{}{with}", name.get(..before.len() + kept)?)))
     };
     let any =
         |rules: &[(&str, usize, &str)]| rules.iter().find_map(|(ending, kept, with)| replaced(ending, *kept, with));
@@ -187,12 +191,14 @@ fn regular_singular(name: &str) -> String {
     if name.get(..4).is_some_and(|start| start.eq_ignore_ascii_case("oxen")) {
         return format!("{}{}", name.get(..2).unwrap_or_default(), name.get(4..).unwrap_or_default());
     }
-    if let Some(singular) = alias(name).or_else(|| {
-        strip(name, "i").filter(|stem| is_latin(stem) || ends(stem, "viri")).map(|stem| format!("{stem}us"))
+    if let Some(singular) = singularize_alias(name).or_else(|| {
+        strip_suffix_ignore_case(name, "i")
+            .filter(|stem| is_latin(stem) || ends_with_ignore_case(stem, "viri"))
+            .map(|stem| format!("{stem}us"))
     }) {
         return singular;
     }
-    if let Some(singular) = taxes(name) {
+    if let Some(singular) = singularize_taxes(name) {
         return singular;
     }
     let second = any(&[
@@ -228,24 +234,28 @@ fn regular_singular(name: &str) -> String {
     if let Some(singular) = third {
         return singular;
     }
-    let consonant = |before: &&str| before.ends_with(|c: char| !"aeiouyAEIOUY".contains(c)) || ends(before, "qu");
-    if let Some(before) = strip(name, "ies").filter(consonant) {
+    let consonant =
+        |before: &&str| before.ends_with(|c: char| !"aeiouyAEIOUY".contains(c)) || ends_with_ignore_case(before, "qu");
+    if let Some(before) = strip_suffix_ignore_case(name, "ies").filter(consonant) {
         return format!("{before}y");
     }
-    late_singular(name)
+    fallback_singular(name)
 }
 
 /// The rules after the one for `-ies`.
-fn late_singular(name: &str) -> String {
+fn fallback_singular(name: &str) -> String {
     let replaced = |ending: &str, kept: usize, with: &str| {
-        strip(name, ending).and_then(|before| Some(format!("{}{with}", name.get(..before.len() + kept)?)))
+        strip_suffix_ignore_case(name, ending)
+            .and_then(|before| Some(format!("{}{with}", name.get(..before.len() + kept)?)))
     };
     let any =
         |rules: &[(&str, usize, &str)]| rules.iter().find_map(|(ending, kept, with)| replaced(ending, *kept, with));
     if let Some(singular) = any(&[("tives", 4, ""), ("lves", 1, "f"), ("rves", 1, "f"), ("eves", 1, "f")]) {
         return singular;
     }
-    if let Some(before) = strip(name, "ves").filter(|before| before.ends_with(|c: char| !"foFO".contains(c))) {
+    if let Some(before) =
+        strip_suffix_ignore_case(name, "ves").filter(|before| before.ends_with(|c: char| !"foFO".contains(c)))
+    {
         return format!("{before}fe");
     }
     if let Some(singular) = any(&[("hives", 4, ""), ("drives", 5, "")]) {
@@ -277,22 +287,22 @@ fn late_singular(name: &str) -> String {
     if name.ends_with("us") {
         return name.to_owned();
     }
-    strip(name, "s").unwrap_or(name).to_owned()
+    strip_suffix_ignore_case(name, "s").unwrap_or(name).to_owned()
 }
 
 /// Removes every `es` after `alias`.
-fn alias(name: &str) -> Option<String> {
+fn singularize_alias(name: &str) -> Option<String> {
     let mut rest = name;
     loop {
-        if ends(rest, "alias") {
+        if ends_with_ignore_case(rest, "alias") {
             return Some(rest.to_owned());
         }
-        rest = strip(rest, "es")?;
+        rest = strip_suffix_ignore_case(rest, "es")?;
     }
 }
 
 /// `faxes`, `taxes` and `waxes` lose their `es` anywhere in the name, because this rule is not anchored.
-fn taxes(name: &str) -> Option<String> {
+fn singularize_taxes(name: &str) -> Option<String> {
     let lower = name.to_ascii_lowercase();
     if !lower.contains("axes") {
         return None;
@@ -314,14 +324,14 @@ fn taxes(name: &str) -> Option<String> {
 }
 
 /// Strips a suffix, ignoring case.
-fn strip<'n>(name: &'n str, ending: &str) -> Option<&'n str> {
+fn strip_suffix_ignore_case<'n>(name: &'n str, ending: &str) -> Option<&'n str> {
     let at = name.len().checked_sub(ending.len())?;
     let (before, end) = name.split_at_checked(at)?;
     end.eq_ignore_ascii_case(ending).then_some(before)
 }
 
-fn ends(name: &str, ending: &str) -> bool {
-    strip(name, ending).is_some()
+fn ends_with_ignore_case(name: &str, ending: &str) -> bool {
+    strip_suffix_ignore_case(name, ending).is_some()
 }
 
 #[cfg(test)]
@@ -329,12 +339,12 @@ mod tests {
     use super::*;
 
     /// Results from `pulumi/inflector` 0.2.1, one `word plural singular` per line.
-    const ANSWERS: &str = include_str!("../../tests/inflector.txt");
+    const GO_INFLECTIONS: &str = include_str!("../../tests/inflector.txt");
 
     #[test]
     fn matches_go_inflector() {
         let mut count = 0;
-        for line in ANSWERS.lines() {
+        for line in GO_INFLECTIONS.lines() {
             let [word, many, one] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("{line}") };
             assert_eq!(plural(word), many, "plural of {word}");
             assert_eq!(singular(word), one, "singular of {word}");

@@ -9,14 +9,14 @@ use std::sync::Arc;
 use denobridge_core::schema::{Schema, SchemaCatalog};
 
 use super::BridgedOptions;
-use super::module::{Module, deprecation, described};
-use super::naming::pascal;
+use super::module::{Module, component_description, deprecation};
+use super::naming::to_pascal_case;
 use super::tokens::Tokens;
 use super::types::Side;
-use super::writer::{Context, Place, Writer, required};
+use super::writer::{Context, PropertyLocation, Writer, required};
 use crate::names::{ComponentNames, Field, Returns};
 use crate::native::ComponentKind;
-use crate::package::describe_own;
+use crate::package::describe_pulumi_only;
 use crate::package::docs::Docs;
 use crate::package::spec::{FunctionSpec, ObjectTypeSpec, Properties, ResourceSpec, ReturnSpec};
 
@@ -34,16 +34,16 @@ pub(super) fn names(
     let mut taken: BTreeSet<String> = known.map(|name| name.to_lowercase()).collect();
     ALL.map(|kind| {
         let type_names = kind.schema_kind().into_iter().flat_map(|kind| catalog.names(kind));
-        let names = type_names
-            .filter(|type_name| options.offers(type_name))
-            .map(|type_name| (Arc::clone(type_name), free_name(&name_of(kind, type_name, &tokens.prefix), &mut taken)));
+        let names = type_names.filter(|type_name| options.includes_component(type_name)).map(|type_name| {
+            (Arc::clone(type_name), claim_name(&base_name(kind, type_name, &tokens.prefix), &mut taken))
+        });
         (kind, names.collect())
     })
 }
 
-fn name_of(kind: ComponentKind, type_name: &str, prefix: &str) -> String {
+fn base_name(kind: ComponentKind, type_name: &str, prefix: &str) -> String {
     let rest = type_name.strip_prefix(prefix).filter(|rest| !rest.is_empty()).unwrap_or(type_name);
-    let name = pascal(rest);
+    let name = to_pascal_case(rest);
     match kind {
         ComponentKind::EphemeralResource => format!("open{name}"),
         ComponentKind::ListResource => format!("list{name}"),
@@ -51,7 +51,7 @@ fn name_of(kind: ComponentKind, type_name: &str, prefix: &str) -> String {
     }
 }
 
-fn free_name(name: &str, taken: &mut BTreeSet<String>) -> String {
+fn claim_name(name: &str, taken: &mut BTreeSet<String>) -> String {
     let numbered = (2..).map(|number| format!("{name}V{number}"));
     let free = std::iter::once(name.to_owned()).chain(numbered).find(|name| taken.insert(name.to_lowercase()));
     free.unwrap_or_else(|| name.to_owned())
@@ -66,16 +66,16 @@ pub(super) fn module(context: Context<'_>, name: &str, names: &ComponentNames, s
     if let Returns::Object(result) = &names.returns {
         writer.objects.visit(name, result.fields(), Docs::None, Side::Output);
     }
-    let mut inputs = writer.properties(name, fields, docs, Place::TopLevel, Field::is_input);
-    inputs.extend(own_properties(&writer, names));
+    let mut inputs = writer.properties(name, fields, docs, PropertyLocation::TopLevel, Field::is_input);
+    inputs.extend(pulumi_only_properties(&writer, names));
     let required_inputs = required(fields, Side::Input, Field::is_input);
     let (description, deprecation_message) =
-        (described(context, &schema.block.description.text), deprecation(context, &schema.block));
+        (component_description(context, &schema.block.description.text), deprecation(context, &schema.block));
     let token = names.token.to_string();
     let mut module = Module { types: writer.types(), ..Module::default() };
     if names.kind == ComponentKind::Action {
-        let mut properties = writer.properties(name, fields, docs, Place::TopLevel, Field::is_output);
-        properties.extend(own_properties(&writer, names));
+        let mut properties = writer.properties(name, fields, docs, PropertyLocation::TopLevel, Field::is_output);
+        properties.extend(pulumi_only_properties(&writer, names));
         let required = required(fields, Side::Output, Field::is_output);
         let spec = ResourceSpec {
             description,
@@ -106,7 +106,7 @@ fn outputs(writer: &Writer<'_>, name: &str, names: &ComponentNames, docs: Docs<'
         Returns::Object(result) => (result, Docs::None),
         _ => (&names.fields, docs),
     };
-    let mut properties = writer.properties(name, fields, docs, Place::TopLevel, Field::is_output);
+    let mut properties = writer.properties(name, fields, docs, PropertyLocation::TopLevel, Field::is_output);
     if names.kind == ComponentKind::EphemeralResource {
         // Ephemeral results are secret regardless of the schema, except for the program's own inputs.
         for field in fields.fields().filter(|field| !field.is_input()) {
@@ -121,6 +121,6 @@ fn outputs(writer: &Writer<'_>, name: &str, names: &ComponentNames, docs: Docs<'
 }
 
 /// A component's Pulumi-only inputs.
-fn own_properties(writer: &Writer<'_>, names: &ComponentNames) -> Properties {
-    describe_own(writer.properties("", &names.own, Docs::None, Place::TopLevel, |_| true))
+fn pulumi_only_properties(writer: &Writer<'_>, names: &ComponentNames) -> Properties {
+    describe_pulumi_only(writer.properties("", &names.own, Docs::None, PropertyLocation::TopLevel, |_| true))
 }

@@ -44,19 +44,19 @@ pub fn mapping(names: &PackageNames, version: &str) -> Value {
         components.map(|component| (component.type_name.to_string(), component))
     };
     let schemas =
-        |kind| of_kind(kind).map(|(name, component)| (name, object(&component.fields))).collect::<Map<_, _>>();
+        |kind| of_kind(kind).map(|(name, component)| (name, encode_object(&component.fields))).collect::<Map<_, _>>();
     json!({
         "provider": {
-            "schema": object(&names.provider),
+            "schema": encode_object(&names.provider),
             "resources": schemas(ComponentKind::Resource),
             "dataSources": schemas(ComponentKind::DataSource),
         },
         "name": &*names.package,
         "version": version,
-        "config": renamed(&names.provider),
+        "config": name_overrides(&names.provider),
         "resources": of_kind(ComponentKind::Resource)
             .map(|(name, component)| {
-                (name, json!({"tok": &*component.token, "fields": renamed(&component.fields), "idFields": null}))
+                (name, json!({"tok": &*component.token, "fields": name_overrides(&component.fields), "idFields": null}))
             })
             .collect::<Map<_, _>>(),
         "dataSources": of_kind(ComponentKind::DataSource).map(data_source).collect::<Map<_, _>>(),
@@ -66,7 +66,7 @@ pub fn mapping(names: &PackageNames, version: &str) -> Value {
 /// The complete response to `GetMapping`: [`mapping`] plus the tokens and signatures of the package's functions.
 #[must_use]
 pub fn mapping_with_functions(schema: &ProviderSchema, names: &PackageNames, version: &str) -> Value {
-    with_functions(&schema.functions, names, version)
+    build_mapping(&schema.functions, names, version)
 }
 
 /// Like [`mapping_with_functions`], for a package that may be [lazy](crate::generate_bridged_lazily).
@@ -77,10 +77,10 @@ pub fn catalog_mapping(catalog: &SchemaCatalog, names: &PackageNames, version: &
     for (_, token) in names.tokens() {
         skip_invalid(names.try_component(token))?;
     }
-    Ok(with_functions(catalog.functions(), names, version))
+    Ok(build_mapping(catalog.functions(), names, version))
 }
 
-fn with_functions(functions: &BTreeMap<Arc<str>, FunctionSignature>, names: &PackageNames, version: &str) -> Value {
+fn build_mapping(functions: &BTreeMap<Arc<str>, FunctionSignature>, names: &PackageNames, version: &str) -> Value {
     let (mut tokens, mut signatures) = (Map::new(), Map::new());
     for (name, signature) in functions {
         if let Some(token) = names.token(ComponentKind::Function, name) {
@@ -131,40 +131,40 @@ fn omit_empty<'k>(entries: impl IntoIterator<Item = (&'k str, Value)>) -> Value 
 }
 
 fn data_source((name, component): (String, &Arc<ComponentNames>)) -> (String, Value) {
-    (name, json!({"tok": &*component.token, "fields": renamed(&component.fields)}))
+    (name, json!({"tok": &*component.token, "fields": name_overrides(&component.fields)}))
 }
 
 /// Fields whose names deviate from the default rule, which the converter applies itself.
-fn renamed(names: &ObjectNames) -> Value {
+fn name_overrides(names: &ObjectNames) -> Value {
     let siblings = names.fields().map(|field| &*field.terraform).collect();
     omit_empty(names.fields().map(|field| {
         let is_array = matches!(field.shape, Shape::List(_) | Shape::Set(_)) && !field.flattened;
         let default = property_name(&field.terraform, is_array.then_some(&siblings));
         let name = Some(&*field.pulumi).filter(|name| *name != default);
-        let element = renamed_element(&field.shape, field.source == Source::Attribute);
+        let element = element_overrides(&field.shape, field.source == Source::Attribute);
         (&*field.terraform, omit_empty([("name", name.into()), ("element", element)]))
     }))
 }
 
-/// The name overrides inside a value. They have one `element` level for each that [`of_shape`] writes.
-fn renamed_element(shape: &Shape, is_plain: bool) -> Value {
+/// The name overrides inside a value. They have one `element` level for each that [`encode_shape`] writes.
+fn element_overrides(shape: &Shape, is_plain: bool) -> Value {
     match (shape, shape.element()) {
-        (Shape::Object(names), _) => omit_empty([("fields", renamed(names))]),
+        (Shape::Object(names), _) => omit_empty([("fields", name_overrides(names))]),
         (Shape::List(_) | Shape::Set(_), Some(object @ Shape::Object(_))) if !is_plain => {
-            renamed_element(object, is_plain)
+            element_overrides(object, is_plain)
         }
-        (_, Some(element)) => omit_empty([("element", renamed_element(element, is_plain))]),
+        (_, Some(element)) => omit_empty([("element", element_overrides(element, is_plain))]),
         (_, None) => Value::Null,
     }
 }
 
-fn object(names: &ObjectNames) -> Value {
-    names.fields().map(|field| (field.terraform.to_string(), of_field(field))).collect::<Map<_, _>>().into()
+fn encode_object(names: &ObjectNames) -> Value {
+    names.fields().map(|field| (field.terraform.to_string(), encode_field(field))).collect::<Map<_, _>>().into()
 }
 
-fn of_field(field: &Field) -> Value {
+fn encode_field(field: &Field) -> Value {
     let is_plain = field.source == Source::Attribute;
-    let mut schema = of_shape(&field.shape, is_plain);
+    let mut schema = encode_shape(&field.shape, is_plain);
     for (name, holds) in [
         ("optional", field.optional || (matches!(field.source, Source::Block(_)) && !field.required)),
         ("required", field.required),
@@ -183,19 +183,19 @@ fn of_field(field: &Field) -> Value {
 
 /// Encodes a type. In Go bridge terms, the element of a nested attribute or block is a resource, and a plain object
 /// type is a schema that contains a resource.
-fn of_shape(shape: &Shape, is_plain: bool) -> Map<String, Value> {
+fn encode_shape(shape: &Shape, is_plain: bool) -> Map<String, Value> {
     let (number, element) = match shape {
         Shape::Bool => (shim::BOOL, None),
         Shape::Number => (shim::FLOAT, None),
         Shape::String => (shim::STRING, None),
         Shape::Dynamic => (shim::DYNAMIC, None),
         Shape::Tuple(_) => (shim::INVALID, None),
-        Shape::Object(names) => (shim::MAP, Some(json!({"resource": object(names)}))),
+        Shape::Object(names) => (shim::MAP, Some(json!({"resource": encode_object(names)}))),
         Shape::List(element) | Shape::Set(element) => match &**element {
-            Shape::Object(names) if !is_plain => (shim::LIST, Some(json!({"resource": object(names)}))),
-            other => (shim::LIST, Some(json!({"schema": of_shape(other, is_plain)}))),
+            Shape::Object(names) if !is_plain => (shim::LIST, Some(json!({"resource": encode_object(names)}))),
+            other => (shim::LIST, Some(json!({"schema": encode_shape(other, is_plain)}))),
         },
-        Shape::Map(element) => (shim::MAP, Some(json!({"schema": of_shape(element, is_plain)}))),
+        Shape::Map(element) => (shim::MAP, Some(json!({"schema": encode_shape(element, is_plain)}))),
     };
     let mut schema = Map::new();
     schema.insert("type".to_owned(), number.into());

@@ -12,14 +12,14 @@
 //! | Step | Modules |
 //! |---|---|
 //! | Derive names | [`filter`], [`inflect`], [`naming`], [`tokens`], [`services`] |
-//! | Build name tables on first use | [`components`], [`fields`], [`repeated`], [`identifiers`] |
+//! | Build name tables on first use | [`components`], [`fields`], [`table_cache`], [`identifiers`] |
 //! | Describe one component | [`module`], [`kinds`], [`types`], [`writer`] |
 //! | Rewrite descriptions | [`text`], [`references`] |
-//! | Merge components into the package schema | [`generate`], [`document`], [`sharing`], [`distinct`], [`template`] |
+//! | Merge components into the package schema | [`generate`], [`document`], [`sharing`], [`collisions`], [`template`] |
 //! | Serve `pulumi convert` | [`mod@mapping`] |
 
+mod collisions;
 mod components;
-mod distinct;
 mod document;
 mod fields;
 mod filter;
@@ -33,9 +33,9 @@ mod naming;
 mod package;
 mod references;
 mod repairs;
-mod repeated;
 mod services;
 mod sharing;
+mod table_cache;
 mod template;
 mod text;
 mod tokens;
@@ -102,7 +102,7 @@ impl BridgedOptions {
     }
 
     /// Whether the filters include the component with this Terraform name.
-    fn offers(&self, name: &str) -> bool {
+    fn includes_component(&self, name: &str) -> bool {
         let matches = |patterns: &BTreeSet<String>| patterns.iter().any(|pattern| matches_filter(pattern, name));
         !matches(&self.excludes) && (self.includes.is_empty() || matches(&self.includes))
     }
@@ -123,7 +123,7 @@ pub struct BridgedRefinements {
 /// # Errors
 /// The options are invalid, or Pulumi cannot represent a name or type. The latter is rare with all repairs enabled.
 pub fn generate_bridged(schema: &ProviderSchema, options: &BridgedOptions) -> Result<Package, SchemaError> {
-    let components = validated(schema.clone().into(), options, BridgedRefinements::default())?;
+    let components = validate_components(schema.clone().into(), options, BridgedRefinements::default())?;
     let names = components.build_all().map_err(|error| schema_error(error, options))?;
     let text = generate::package_schema(&components, None).map_err(|error| schema_error(error, options))?;
     let names = PackageNames::new(options.package_name().into(), components.provider, names);
@@ -156,7 +156,7 @@ pub fn generate_bridged_refined(
     refinements: BridgedRefinements,
     parameter_without_identifiers: Option<Vec<u8>>,
 ) -> Result<Package, SchemaError> {
-    let components = Arc::new(validated(catalog.clone(), options, refinements)?);
+    let components = Arc::new(validate_components(catalog.clone(), options, refinements)?);
     let listed = components.all.iter().map(|component| (component.kind, &component.type_name, &component.token));
     let provider = Arc::clone(&components.provider);
     let names = PackageNames::with_source(options.package_name().into(), provider, components.clone(), listed);
@@ -178,7 +178,7 @@ pub fn needs_identifier_repair(schema: &ProviderSchema, options: &BridgedOptions
 }
 
 /// Lists the components and validates the options.
-fn validated(
+fn validate_components(
     catalog: SchemaCatalog,
     options: &BridgedOptions,
     refinements: BridgedRefinements,

@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 use super::naming::component_token;
 use super::template::{Definition, Types};
 use super::types::Side;
-use super::writer::{Context, FunctionTypes, Place, Writer, required};
+use super::writer::{Context, FunctionTypes, PropertyLocation, Writer, required};
 use super::{Repair, text};
 use crate::error::SchemaError;
 use crate::names::{ComponentNames, Field, Returns};
@@ -51,11 +51,11 @@ pub(super) fn resource(context: Context<'_>, name: &str, names: &ComponentNames,
     writer.objects.visit(name, fields.fields(), docs, Side::Input);
     let is_property = |field: &Field| &*field.pulumi != "id";
     let is_input = |field: &Field| is_property(field) && is_input(field);
-    let properties = writer.properties(name, fields, docs, Place::TopLevel, is_property);
+    let properties = writer.properties(name, fields, docs, PropertyLocation::TopLevel, is_property);
     let spec = ResourceSpec {
-        description: described(context, &block.description.text),
+        description: component_description(context, &block.description.text),
         required: required(fields, Side::Output, is_property),
-        input_properties: writer.properties(name, fields, docs, Place::TopLevel, is_input),
+        input_properties: writer.properties(name, fields, docs, PropertyLocation::TopLevel, is_input),
         required_inputs: required(fields, Side::Input, is_input),
         state_inputs: Some(ObjectTypeSpec {
             description: format!("Input properties used for looking up and filtering {name} resources.\n"),
@@ -77,14 +77,14 @@ pub(super) fn data_source(context: Context<'_>, name: &str, names: &ComponentNam
     writer.objects.visit(name, fields.fields(), docs, Side::Output);
     let object = |what: &str, side, keep: fn(&Field) -> bool| ObjectTypeSpec {
         description: format!("A collection of {what} {name}.\n"),
-        properties: writer.properties(name, fields, docs, Place::DataSource, keep),
+        properties: writer.properties(name, fields, docs, PropertyLocation::DataSource, keep),
         required: required(fields, side, keep),
         ..ObjectTypeSpec::default()
     };
     let inputs = object("arguments for invoking", Side::Input, is_input);
     let outputs = object("values returned by", Side::Output, |_| true);
     let spec = FunctionSpec {
-        description: described(context, &block.description.text),
+        description: component_description(context, &block.description.text),
         inputs: Some(inputs).filter(|inputs| !inputs.properties.is_empty()),
         outputs: Some(outputs).filter(|outputs| !outputs.properties.is_empty()).map(ReturnSpec::Object),
         deprecation_message: deprecation(context, block),
@@ -106,7 +106,7 @@ pub(super) fn function(
     let documented = signature.parameters.iter().chain(&signature.variadic);
     for (field, parameter) in parameters.iter().zip(documented) {
         let ty = types.ty(&super::fields::function_type_name(name, &field.pulumi), &field.shape)?;
-        let description = text::lines(&parameter.description.text);
+        let description = text::terminate_lines(&parameter.description.text);
         inputs.properties.insert(field.pulumi.to_string(), PropertySpec { ty, description, ..PropertySpec::default() });
         if field.required {
             inputs.required.push(field.pulumi.to_string());
@@ -121,7 +121,7 @@ pub(super) fn function(
     let texts = [signature.summary.as_str(), &signature.description.text];
     let texts: Vec<_> = texts.into_iter().filter(|text| !text.is_empty()).collect();
     let spec = FunctionSpec {
-        description: text::lines(&texts.join("\n\n")),
+        description: text::terminate_lines(&texts.join("\n\n")),
         inputs: Some(inputs).filter(|inputs| !inputs.properties.is_empty()),
         multi_argument_inputs: parameters.iter().map(|field| field.pulumi.to_string()).collect(),
         outputs: Some(outputs),
@@ -136,8 +136,12 @@ fn is_input(field: &Field) -> bool {
 }
 
 /// A component's description, which the Go bridge omits.
-pub(super) fn described(context: Context<'_>, text: &str) -> String {
-    if context.repairs.contains(Repair::Descriptions) { text::lines(&context.describe(text)) } else { String::new() }
+pub(super) fn component_description(context: Context<'_>, text: &str) -> String {
+    if context.repairs.contains(Repair::Descriptions) {
+        text::terminate_lines(&context.describe(text))
+    } else {
+        String::new()
+    }
 }
 
 pub(super) fn deprecation(context: Context<'_>, block: &Block) -> Option<String> {

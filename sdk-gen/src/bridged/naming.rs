@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::inflect;
-pub(super) use crate::languages::title as upper_first;
+pub(super) use crate::languages::capitalize as upper_first;
 
 /// The module of every component, unless the package has [services](super::services).
 pub(super) const ROOT: &str = "index";
@@ -16,15 +16,15 @@ pub(super) fn property_name(terraform: &str, plural_of: Option<&BTreeSet<&str>>)
     match plural_of {
         Some(taken) => {
             let plural = inflect::plural(name);
-            if taken.contains(plural.as_str()) { camel(name) } else { camel(&plural) }
+            if taken.contains(plural.as_str()) { to_camel_case(name) } else { to_camel_case(&plural) }
         }
-        None => camel(name),
+        None => to_camel_case(name),
     }
 }
 
 /// `write_only_props` → `writeOnlyProps`. Preserves leading underscores and one trailing underscore. Only ASCII letters
 /// change case.
-pub(super) fn camel(name: &str) -> String {
+pub(super) fn to_camel_case(name: &str) -> String {
     let mut out = String::with_capacity(name.len());
     let mut started = false;
     let mut upper = false;
@@ -44,11 +44,11 @@ pub(super) fn camel(name: &str) -> String {
 }
 
 /// A component name: `my_web-server` → `MyWebServer`, `3des` → `ThreeDes`.
-pub(super) fn pascal(name: &str) -> String {
+pub(super) fn to_pascal_case(name: &str) -> String {
     spell_first_digit(&upper_first(&words(name)))
 }
 
-/// Like [`pascal`], but preserves a lowercase first letter.
+/// Like [`to_pascal_case`], but preserves a lowercase first letter.
 pub(super) fn function_name(name: &str) -> String {
     spell_first_digit(&words(name))
 }
@@ -136,7 +136,7 @@ mod tests {
             ("acl_über", "aclüber"),
         ];
         for (name, expected) in cases {
-            assert_eq!(camel(name), expected, "{name}");
+            assert_eq!(to_camel_case(name), expected, "{name}");
         }
         assert_eq!(property_name("role_arn:", None), "roleArn");
     }
@@ -154,7 +154,7 @@ mod tests {
     fn derives_component_names() {
         let cases = [("index", "Index"), ("my-token", "MyToken"), ("3des", "ThreeDes"), ("9", "Nine"), ("_a__b", "AB")];
         for (name, expected) in cases {
-            assert_eq!(pascal(name), expected, "{name}");
+            assert_eq!(to_pascal_case(name), expected, "{name}");
         }
         assert_eq!(function_name("rfc3339_parse"), "rfc3339Parse");
         assert_eq!(component_token("p", ROOT, "MyToken"), "p:index/myToken:MyToken");
@@ -184,10 +184,10 @@ mod tests {
     /// Names from Go bridge packages whose provider schemas are unavailable (random 3.3.0, b2 0.8.9, bunnynet 0.5.1,
     /// databricks 1.50.0, alz 0.11.1). Each line has a component token, an array name, or an object type (parent,
     /// property, nesting and name).
-    const OF_THE_GO_BRIDGE: &str = include_str!("../../tests/go-bridge-names.txt");
+    const GO_BRIDGE_NAMES: &str = include_str!("../../tests/go-bridge-names.txt");
 
     /// Infers the Terraform name of a property.
-    fn snake(name: &str) -> String {
+    fn to_snake_case(name: &str) -> String {
         name.chars().fold(String::new(), |mut snake, character| {
             if character.is_ascii_uppercase() {
                 snake.push('_');
@@ -200,7 +200,7 @@ mod tests {
     #[test]
     fn names_match_go_bridge_packages() {
         let mut seen = [0; 3];
-        for line in OF_THE_GO_BRIDGE.lines() {
+        for line in GO_BRIDGE_NAMES.lines() {
             match line.split('\t').collect::<Vec<_>>()[..] {
                 ["component", token] => {
                     let (package, name) = (token.split(':').next().unwrap(), token.rsplit(':').next().unwrap());
@@ -209,7 +209,7 @@ mod tests {
                 }
                 // A plural is unchanged, whether it comes from the provider or the Go bridge.
                 ["array", name] => {
-                    assert_eq!(property_name(&snake(name), Some(&BTreeSet::new())), name);
+                    assert_eq!(property_name(&to_snake_case(name), Some(&BTreeSet::new())), name);
                     seen[1] += 1;
                 }
                 ["type", parent, property, held, name] => {

@@ -7,7 +7,7 @@ use denobridge_core::schema::Block;
 use super::BridgedOptions;
 use super::module::Module;
 use super::types::Side;
-use super::writer::{Context, Place, Writer, required};
+use super::writer::{Context, PropertyLocation, Writer, required};
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames};
 use crate::package::docs::Docs;
@@ -38,12 +38,12 @@ pub(super) fn package_spec(options: &BridgedOptions) -> Result<PackageSpec, Sche
         parameterization: options.parameterization.as_ref().map(parameterization_spec),
         description,
         language,
-        ..bare_spec(package)
+        ..base_spec(package)
     })
 }
 
 /// The fields shared by parameterized and unparameterized packages.
-fn bare_spec(package: &str) -> PackageSpec {
+fn base_spec(package: &str) -> PackageSpec {
     PackageSpec {
         meta: Some(MetadataSpec { module_format: Some("(.*)(?:/[^/]*)"), support_pack: false }),
         functions: [(terraform_config_token(package), terraform_config(package))].into(),
@@ -66,9 +66,9 @@ pub fn unparameterized(name: &str, version: &str) -> Result<PackageSchema, Schem
         license: "Apache-2.0".to_owned(),
         repository: repository.to_owned(),
         logo_url: "https://raw.githubusercontent.com/pulumi/pulumi-terraform-provider/main/assets/logo.png".to_owned(),
-        ..bare_spec(name)
+        ..base_spec(name)
     };
-    PackageSchema::of(name, &spec)
+    PackageSchema::from_spec(name, &spec)
 }
 
 fn languages(package: &str, major: u64, description: &str, readme: &str) -> Value {
@@ -147,12 +147,12 @@ pub(super) fn configuration(
     let mut writer = Writer::new(Context { module: "config", ..context });
     for field in fields.fields() {
         let inside = docs.find(&field.terraform).inside;
-        writer.objects.visit_shape(&field.pulumi, super::types::visible(field), inside, Side::Output);
+        writer.objects.visit_shape(&field.pulumi, super::types::pulumi_shape(field), inside, Side::Output);
     }
     let mut variables = Properties::new();
     for field in fields.fields() {
-        let ty = context.ty(super::types::visible(field), &|table| writer.objects.token(&field.pulumi, table));
-        let property = context.property(field, &docs.find(&field.terraform), Place::TopLevel, ty);
+        let ty = context.ty(super::types::pulumi_shape(field), &|table| writer.objects.token(&field.pulumi, table));
+        let property = context.property(field, &docs.find(&field.terraform), PropertyLocation::TopLevel, ty);
         variables.insert(field.pulumi.to_string(), property);
     }
     spec.config = ConfigSpec { variables, required: required(fields, Side::Output, |_| true) };
@@ -166,7 +166,7 @@ pub(super) fn provider(context: Context<'_>, fields: &ObjectNames, block: &Block
     let mut writer = Writer::new(context);
     writer.objects.visit("Provider", fields.fields().filter(|field| is_input(field)), docs, Side::Input);
     let is_input = |field: &Field| is_input(field) && &*field.pulumi != "id";
-    let properties = writer.properties("Provider", fields, docs, Place::TopLevel, is_input);
+    let properties = writer.properties("Provider", fields, docs, PropertyLocation::TopLevel, is_input);
     let required = required(fields, Side::Input, is_input);
     let package = context.package;
     spec.provider = ResourceSpec {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::naming::{camel, upper_first};
+use super::naming::{to_camel_case, upper_first};
 use crate::languages::python;
 
 /// The components that descriptions can refer to.
@@ -32,7 +32,7 @@ impl References {
     }
 
     /// Like [`Self::rewrite`], but with one spelling for all languages.
-    pub(super) fn rewrite_plainly(&self, text: &str) -> String {
+    pub(super) fn rewrite_plain(&self, text: &str) -> String {
         self.replace(text, |spellings| spellings.others)
     }
 
@@ -43,7 +43,7 @@ impl References {
         let mut out = String::with_capacity(text.len());
         let mut rest = text;
         while let Some(first) = rest.chars().next() {
-            let taken = match reference(rest) {
+            let taken = match parse_reference(rest) {
                 Some((name, length)) => {
                     let whole = &rest[..length];
                     out.push_str(&format(self.spell(name, whole)));
@@ -70,10 +70,10 @@ impl References {
         }
         if let Some(data_source) = self.data_sources.get(name) {
             let others = quoted(&format!("{}.{data_source}", self.package));
-            let (go, python) = (quoted(data_source), quoted(&python::name(data_source)));
+            let (go, python) = (quoted(data_source), quoted(&python::to_snake_case(data_source)));
             return Spellings { dotnet: others.clone(), go, python, hcl: quoted(&format!("data.{name}")), others };
         }
-        let property = camel(name);
+        let property = to_camel_case(name);
         Spellings {
             dotnet: quoted(&upper_first(&property)),
             go: quoted(&property),
@@ -96,7 +96,7 @@ impl Spellings {
 }
 
 /// Parses a delimited name at the start of the text. The returned length includes the delimiters.
-fn reference(text: &str) -> Option<(&str, usize)> {
+fn parse_reference(text: &str) -> Option<(&str, usize)> {
     let blank = |character: char| matches!(character, ' ' | '\t' | '\n' | '\r' | '\x0c');
     let open = text.chars().next().filter(|first| matches!(first, '"' | '`' | '[') || blank(*first))?;
     let inside = &text[1..];
@@ -122,7 +122,7 @@ mod tests {
         }
     }
 
-    fn of(language: &str, text: &str) -> String {
+    fn spelling_in(language: &str, text: &str) -> String {
         let rewritten = references().rewrite(text);
         let (_, rest) = rewritten.split_once(&format!("{language}=\"")).unwrap();
         rest.split("\" pulumi").next().unwrap().split("\">").next().unwrap().to_owned()
@@ -130,13 +130,13 @@ mod tests {
 
     #[test]
     fn rewrites_names_per_language() {
-        assert_eq!(of("nodejs", "a `foo_bar` b"), "`fooBar`");
-        assert_eq!(of("dotnet", "a `foo_bar` b"), "`FooBar`");
-        assert_eq!(of("python", "a `foo_bar` b"), "`foo_bar`");
-        assert_eq!(of("go", "a `acme_web_server` b"), "`WebServer`");
-        assert_eq!(of("nodejs", "a `acme_web_server` b"), "`acme.WebServer`");
-        assert_eq!(of("hcl", "a `acme_ips` b"), "`data.acme_ips`");
-        assert_eq!(of("python", "a `acme_ips` b"), "`get_ips`");
+        assert_eq!(spelling_in("nodejs", "a `foo_bar` b"), "`fooBar`");
+        assert_eq!(spelling_in("dotnet", "a `foo_bar` b"), "`FooBar`");
+        assert_eq!(spelling_in("python", "a `foo_bar` b"), "`foo_bar`");
+        assert_eq!(spelling_in("go", "a `acme_web_server` b"), "`WebServer`");
+        assert_eq!(spelling_in("nodejs", "a `acme_web_server` b"), "`acme.WebServer`");
+        assert_eq!(spelling_in("hcl", "a `acme_ips` b"), "`data.acme_ips`");
+        assert_eq!(spelling_in("python", "a `acme_ips` b"), "`get_ips`");
     }
 
     #[test]

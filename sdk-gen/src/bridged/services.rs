@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 
 use super::components::Component;
-use super::naming::{function_name, pascal};
+use super::naming::{function_name, to_pascal_case};
 use crate::error::SchemaError;
-use crate::languages::{is_reserved_in_javascript, is_taken_by_packages};
+use crate::languages::{is_reserved_class_name, is_reserved_in_javascript};
 use crate::native::ComponentKind;
 
 /// The module of provider functions, whose names have no service.
@@ -28,7 +28,7 @@ const RESERVED_CLASSES: &str = "any array boolean callable error false mapping n
 pub(super) fn locate(kind: ComponentKind, type_name: &str) -> (String, String) {
     if kind == ComponentKind::Function {
         let name = function_name(type_name);
-        let is_reserved = is_reserved_in_javascript(&name) || is_taken_by_packages(&name);
+        let is_reserved = is_reserved_in_javascript(&name) || is_reserved_class_name(&name);
         return (FUNCTIONS.to_owned(), if is_reserved { format!("{name}Function") } else { name });
     }
     let mut words: Vec<&str> = type_name.split('_').filter(|word| !word.is_empty()).collect();
@@ -36,11 +36,11 @@ pub(super) fn locate(kind: ComponentKind, type_name: &str) -> (String, String) {
         words.remove(0);
     }
     let (service, rest) = words.split_first().unwrap_or((&"", &[]));
-    let short = pascal(&rest.join("_"));
+    let short = to_pascal_case(&rest.join("_"));
     // This covers `aws_vpc`, and keeps `aws_vpc_vpc` distinct from it.
     let repeats_service = rest.iter().all(|word| word == service);
-    let is_reserved = is_taken_by_packages(&short) || is_listed(RESERVED_CLASSES, &short.to_lowercase());
-    let name = if repeats_service || is_reserved { pascal(&words.join("_")) } else { short };
+    let is_reserved = is_reserved_class_name(&short) || is_listed(RESERVED_CLASSES, &short.to_lowercase());
+    let name = if repeats_service || is_reserved { to_pascal_case(&words.join("_")) } else { short };
     let name = match kind {
         ComponentKind::DataSource => format!("get{name}"),
         ComponentKind::EphemeralResource => format!("open{name}"),
@@ -52,8 +52,9 @@ pub(super) fn locate(kind: ComponentKind, type_name: &str) -> (String, String) {
 }
 
 fn module_name(service: &str) -> String {
-    let name = pascal(&service.replace(|character: char| !character.is_ascii_alphanumeric(), "")).to_lowercase();
-    let is_reserved = is_reserved_in_javascript(&name) || is_taken_by_packages(&name);
+    let name =
+        to_pascal_case(&service.replace(|character: char| !character.is_ascii_alphanumeric(), "")).to_lowercase();
+    let is_reserved = is_reserved_in_javascript(&name) || is_reserved_class_name(&name);
     if name.is_empty() || is_reserved || is_listed(RESERVED_MODULES, &name) { name + "service" } else { name }
 }
 
@@ -67,7 +68,7 @@ pub(super) fn check_distinct(components: &[Component]) -> Result<(), SchemaError
     let mut seen = BTreeMap::new();
     for component in components {
         if let Some(first) = seen.insert(component.token.to_lowercase(), component) {
-            let describe = |component: &Component| format!("the {}", component.place());
+            let describe = |component: &Component| format!("the {}", component.describe());
             let token = component.token.to_string();
             return Err(SchemaError::TokenCollision { first: describe(first), second: describe(component), token });
         }

@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 use super::module::Module;
 use super::naming::with_suffix;
 use super::template::{Definition, NamedType, Types};
-use crate::languages::last_part;
+use crate::languages::last_segment;
 use crate::package::spec::{ResourceSpec, ReturnSpec, TypeSpec};
 
 /// Keeps the shallowest type of each shape, and drops the types that nothing refers to.
@@ -23,7 +23,7 @@ pub(super) fn share_types(module: &mut Module) -> serde_json::Result<()> {
     let (mut kept, mut renamed) = (FxHashMap::default(), FxHashMap::default());
     while let Some(token) = pending.pop_front() {
         let Some(ty) = types.get(&token) else { continue };
-        let shared = kept.entry(shapes.of(&token)?).or_insert_with(|| {
+        let shared = kept.entry(shapes.shape_id(&token)?).or_insert_with(|| {
             let shared = free_token(&token, module, &types);
             let (definition, references) = (Rc::clone(&ty.definition), ty.references.clone());
             pending.extend(references.iter().cloned());
@@ -38,9 +38,9 @@ pub(super) fn share_types(module: &mut Module) -> serde_json::Result<()> {
 
 /// The Go SDK declares `XResult` for the outputs of the function `x`, so no type can have that name.
 fn free_token(token: &Rc<str>, module: &Module, types: &Types<Definition>) -> Rc<str> {
-    let function = last_part(token).strip_suffix("Result");
+    let function = last_segment(token).strip_suffix("Result");
     let mut free = Rc::clone(token);
-    if module.functions.keys().any(|other| Some(last_part(other)) == function) {
+    if module.functions.keys().any(|other| Some(last_segment(other)) == function) {
         while types.contains_key(&free) {
             free = with_suffix(&free, "Item").into();
         }
@@ -61,14 +61,14 @@ impl<'t> Shapes<'t> {
         Self { types, by_token: FxHashMap::default(), by_content: FxHashMap::default() }
     }
 
-    fn of(&mut self, token: &Rc<str>) -> serde_json::Result<usize> {
+    fn shape_id(&mut self, token: &Rc<str>) -> serde_json::Result<usize> {
         if let Some(number) = self.by_token.get(token) {
             return Ok(*number);
         }
         // A type of another component equals no other type.
         let number = match self.types.get(token) {
             Some(ty) => {
-                let references = ty.references.iter().map(|token| self.of(token)).collect::<Result<_, _>>()?;
+                let references = ty.references.iter().map(|token| self.shape_id(token)).collect::<Result<_, _>>()?;
                 *self.by_content.entry((ty.definition.template()?.json(), references)).or_insert(self.by_token.len())
             }
             None => self.by_token.len(),

@@ -9,8 +9,8 @@ pub(super) fn clean(text: &str, references: &References) -> String {
 }
 
 /// Like [`clean`], but without markup. Names have their TypeScript spelling.
-pub(super) fn plain(text: &str, references: &References) -> String {
-    clean_with(text, &|prose| references.rewrite_plainly(prose))
+pub(super) fn clean_plain(text: &str, references: &References) -> String {
+    clean_with(text, &|prose| references.rewrite_plain(prose))
 }
 
 fn clean_with(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {
@@ -20,7 +20,7 @@ fn clean_with(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {
     }
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
-    while let Some((start, end)) = code_block(rest) {
+    while let Some((start, end)) = find_code_block(rest) {
         let (before, after) = rest.split_at(end);
         let (prose, code) = before.split_at(start);
         out.push_str(&clean_prose(prose, rewrite));
@@ -32,7 +32,7 @@ fn clean_with(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {
 }
 
 /// Formats a description for an object type: each line ends in a newline, with no trailing blank line.
-pub(super) fn lines(text: &str) -> String {
+pub(super) fn terminate_lines(text: &str) -> String {
     if text.is_empty() {
         return String::new();
     }
@@ -51,11 +51,11 @@ fn clean_prose(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {
     let text = ["\n(Required)\n", "\n(Optional)\n"]
         .iter()
         .fold(text.as_str(), |text, prefix| text.strip_prefix(prefix).unwrap_or(text));
-    rewrite(&links(&footers(text)))
+    rewrite(&rewrite_links(&resolve_link_definitions(text)))
 }
 
 /// The range of the first fenced code block. The closing fence must end its line.
-fn code_block(text: &str) -> Option<(usize, usize)> {
+fn find_code_block(text: &str) -> Option<(usize, usize)> {
     const FENCE: &str = "```";
     let mut from = 0;
     while let Some(start) = text.get(from..)?.find(FENCE).map(|at| from + at) {
@@ -85,7 +85,7 @@ fn blank_line_end(text: &str, from: usize) -> Option<usize> {
 }
 
 /// Resolves link definitions such as `[1]: /docs/providers/aws/index.html` against Terraform's site.
-fn footers(text: &str) -> String {
+fn resolve_link_definitions(text: &str) -> String {
     const PATH: &str = "]: /docs/providers/";
     let mut parts = text.split(PATH);
     let mut out = parts.next().unwrap_or_default().to_owned();
@@ -103,13 +103,13 @@ fn footers(text: &str) -> String {
 }
 
 /// Keeps absolute link targets, resolves root-relative ones against Terraform's site, and drops the rest.
-fn links(text: &str) -> String {
+fn rewrite_links(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(start) = rest.find('[') {
         let (before, from) = rest.split_at(start);
         out.push_str(before);
-        match link(from) {
+        match parse_link(from) {
             Some((label, target, after)) => {
                 if target.starts_with("http") {
                     out.push_str(&from[..from.len() - after.len()]);
@@ -131,7 +131,7 @@ fn links(text: &str) -> String {
 }
 
 /// Parses a leading link into its label, its target and the remaining text.
-fn link(text: &str) -> Option<(&str, &str, &str)> {
+fn parse_link(text: &str) -> Option<(&str, &str, &str)> {
     let (label, rest) = text.strip_prefix('[')?.split_once(']')?;
     let (target, after) = rest.strip_prefix('(')?.split_once(')')?;
     Some((label, target, after))
@@ -141,7 +141,7 @@ fn link(text: &str) -> Option<(&str, &str, &str)> {
 mod tests {
     use super::*;
 
-    fn cleaned(text: &str) -> String {
+    fn clean_text(text: &str) -> String {
         clean(text, &References::default())
     }
 
@@ -159,22 +159,22 @@ mod tests {
             ("[a]: /docs/providers/aws/d/x.html", "[a]: /docs/providers/aws/d/x.html"),
         ];
         for (text, expected) in cases {
-            assert_eq!(cleaned(text), expected);
+            assert_eq!(clean_text(text), expected);
         }
     }
 
     #[test]
     fn preserves_code_blocks() {
         let text = "-> a\n```hcl\n-> b [x](y)\n```\n-> c";
-        assert_eq!(cleaned(text), "> a\n```hcl\n-> b [x](y)\n```\n> c");
+        assert_eq!(clean_text(text), "> a\n```hcl\n-> b [x](y)\n```\n> c");
         // A fence in the middle of a line closes nothing.
-        assert_eq!(cleaned("``` a ``` -> b"), "``` a ``` > b");
+        assert_eq!(clean_text("``` a ``` -> b"), "``` a ``` > b");
     }
 
     #[test]
     fn terminates_each_line() {
-        assert_eq!(lines("a\nb"), "a\nb\n");
-        assert_eq!(lines("a\n  "), "a\n");
-        assert_eq!(lines(""), "");
+        assert_eq!(terminate_lines("a\nb"), "a\nb\n");
+        assert_eq!(terminate_lines("a\n  "), "a\n");
+        assert_eq!(terminate_lines(""), "");
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 
-use super::naming::{ROOT, component_token, function_name, pascal};
+use super::naming::{ROOT, component_token, function_name, to_pascal_case};
 use super::{BridgedOptions, Repair};
 use crate::error::SchemaError;
 use crate::native::ComponentKind;
@@ -23,12 +23,20 @@ pub(super) struct Tokens {
 /// Names all included components.
 pub(super) fn compute(catalog: &SchemaCatalog, options: &BridgedOptions) -> Result<Tokens, SchemaError> {
     let prefix = prefix(catalog, options);
-    let offered = |name: &&Arc<str>| options.offers(name);
-    let mut resources =
-        distinct(catalog.names(SchemaKind::Resource).filter(offered), ComponentKind::Resource, &prefix, options)?;
+    let offered = |name: &&Arc<str>| options.includes_component(name);
+    let mut resources = assign_unique_names(
+        catalog.names(SchemaKind::Resource).filter(offered),
+        ComponentKind::Resource,
+        &prefix,
+        options,
+    )?;
     rename_provider(catalog, options, &prefix, &mut resources)?;
-    let data_sources =
-        distinct(catalog.names(SchemaKind::DataSource).filter(offered), ComponentKind::DataSource, &prefix, options)?;
+    let data_sources = assign_unique_names(
+        catalog.names(SchemaKind::DataSource).filter(offered),
+        ComponentKind::DataSource,
+        &prefix,
+        options,
+    )?;
     let functions: BTreeMap<_, _> =
         catalog.functions().keys().filter(offered).map(|name| (Arc::clone(name), function_name(name))).collect();
     for (function, name) in &functions {
@@ -64,17 +72,17 @@ pub(super) fn common_word<'n>(names: impl Iterator<Item = &'n Arc<str>>) -> Opti
 }
 
 /// The name of a resource, or of a data source after `get`.
-fn name_of(type_name: &str, prefix: &str, options: &BridgedOptions) -> Result<String, SchemaError> {
+fn base_name(type_name: &str, prefix: &str, options: &BridgedOptions) -> Result<String, SchemaError> {
     match type_name.strip_prefix(prefix) {
-        Some("") => Ok(pascal(type_name)),
-        Some(rest) => Ok(pascal(rest)),
-        None if options.repairs.contains(Repair::ForeignPrefixes) => Ok(pascal(type_name)),
+        Some("") => Ok(to_pascal_case(type_name)),
+        Some(rest) => Ok(to_pascal_case(rest)),
+        None if options.repairs.contains(Repair::ForeignPrefixes) => Ok(to_pascal_case(type_name)),
         None => Err(SchemaError::MissingPrefix { type_name: type_name.to_owned(), prefix: prefix.to_owned() }),
     }
 }
 
 /// Assigns names in Terraform name order. Case-insensitive collisions get the suffixes `V2`, `V3` and so on.
-fn distinct<'n>(
+fn assign_unique_names<'n>(
     type_names: impl Iterator<Item = &'n Arc<str>>,
     kind: ComponentKind,
     prefix: &str,
@@ -83,7 +91,7 @@ fn distinct<'n>(
     let mut next_variant: BTreeMap<String, usize> = BTreeMap::new();
     let mut names = BTreeMap::new();
     for type_name in type_names {
-        let name = name_of(type_name, prefix, options)?;
+        let name = base_name(type_name, prefix, options)?;
         let name = if kind == ComponentKind::DataSource { format!("get{name}") } else { name };
         let mut unique = name.clone();
         if let Some(first) = next_variant.get(&name.to_lowercase()).copied() {
@@ -118,7 +126,7 @@ fn rename_provider(
     ];
     match candidates.iter().find(|candidate| !catalog.contains(SchemaKind::Resource, candidate)) {
         Some(free) => {
-            *name = name_of(free, prefix, options)?;
+            *name = base_name(free, prefix, options)?;
             Ok(())
         }
         None => Err(SchemaError::NoFreeName {

@@ -69,7 +69,7 @@ impl<'s> Objects<'s> {
 
     /// Visits a property's shape. An object gets the type name `name`.
     pub(super) fn visit_shape(&mut self, name: &str, shape: &'s Shape, docs: Docs<'s>, side: Side) {
-        if let Some(table) = table_inside(shape) {
+        if let Some(table) = nested_table(shape) {
             self.visit_object(&mut name.to_owned(), table, docs, side);
         }
     }
@@ -112,13 +112,13 @@ impl<'s> Objects<'s> {
         let objects = self.positions.get(name).and_then(|position| self.named.get(*position));
         let mut ranked = objects.into_iter().flat_map(|(_, objects)| objects.iter().rev().enumerate());
         match ranked.find(|(_, object)| object.has(table)) {
-            Some((rank, object)) => self.token_of(name, rank, object),
+            Some((rank, object)) => self.ranked_token(name, rank, object),
             None => type_token(self.package, self.module, name).into(),
         }
     }
 
     /// Adds the same suffix as for components: none for the first, then `V2` and so on.
-    fn token_of(&self, name: &str, rank: usize, object: &Object<'_>) -> Rc<str> {
+    fn ranked_token(&self, name: &str, rank: usize, object: &Object<'_>) -> Rc<str> {
         let token = |name: &str| type_token(self.package, self.module, name).into();
         Rc::clone(
             object.token.get_or_init(|| if rank == 0 { token(name) } else { token(&format!("{name}V{}", rank + 1)) }),
@@ -132,7 +132,7 @@ impl<'s> Objects<'s> {
             objects.iter().rev().enumerate().map(move |(rank, object)| (rank, &**name, object))
         });
         let ordered = ranked.clone().filter(|(rank, ..)| *rank > 0).chain(ranked.filter(|(rank, ..)| *rank == 0));
-        ordered.map(|(rank, name, object)| (name, self.token_of(name, rank, object), object))
+        ordered.map(|(rank, name, object)| (name, self.ranked_token(name, rank, object), object))
     }
 }
 
@@ -171,18 +171,18 @@ fn required_names(table: &ObjectNames, side: Side) -> impl Iterator<Item = &str>
 
 fn children<'s>(fields: impl Iterator<Item = &'s Field>, docs: Docs<'s>) -> Rc<[Child<'s>]> {
     let child = |field: &'s Field| {
-        let table = table_inside(&field.shape)?;
+        let table = nested_table(&field.shape)?;
         let docs = docs.find(&field.terraform).inside;
-        Some(Child { property: &field.pulumi, suffix: name_inside("", field), table, docs })
+        Some(Child { property: &field.pulumi, suffix: nested_type_name("", field), table, docs })
     };
     fields.filter_map(child).collect()
 }
 
 /// The table of an object or of a collection's objects. Tuples are untyped in SDKs, so they have none.
-pub(super) fn table_inside(shape: &Shape) -> Option<&ObjectNames> {
+pub(super) fn nested_table(shape: &Shape) -> Option<&ObjectNames> {
     match shape {
         Shape::Object(table) => Some(table),
-        other => table_inside(other.element()?),
+        other => nested_table(other.element()?),
     }
 }
 
@@ -196,7 +196,7 @@ pub(super) fn is_optional(field: &Field, side: Side) -> bool {
 }
 
 /// A property's shape in Pulumi. For a flattened list, this is the element's shape.
-pub(super) fn visible(field: &Field) -> &Shape {
+pub(super) fn pulumi_shape(field: &Field) -> &Shape {
     match field.shape.element() {
         Some(element) if field.flattened => element,
         _ => &field.shape,
@@ -204,7 +204,7 @@ pub(super) fn visible(field: &Field) -> &Shape {
 }
 
 /// The name that the type of a property gets if it is, or holds, an object.
-pub(super) fn name_inside(parent: &str, field: &Field) -> String {
-    let is_array = matches!(visible(field), Shape::List(_) | Shape::Set(_));
+pub(super) fn nested_type_name(parent: &str, field: &Field) -> String {
+    let is_array = matches!(pulumi_shape(field), Shape::List(_) | Shape::Set(_));
     type_name(parent, &field.pulumi, is_array)
 }

@@ -11,7 +11,7 @@ use super::naming::type_token;
 use super::references::References;
 use super::template::{Definition, NamedType, Types};
 use super::text;
-use super::types::{Child, Object, Objects, Side, is_optional, name_inside, visible};
+use super::types::{Child, Object, Objects, Side, is_optional, nested_type_name, pulumi_shape};
 use super::{Repair, Repairs};
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, Shape};
@@ -30,7 +30,7 @@ pub(super) struct Context<'c> {
 
 /// The location of a property, which determines how its description is formatted.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum PropertyLocation {
     /// A property of a resource or of the configuration.
     TopLevel,
     /// A data source input or output. The Go bridge omits these descriptions.
@@ -54,19 +54,29 @@ impl Context<'_> {
     /// Formats a deprecation message. Pulumi prints these verbatim, so they cannot have the markup of descriptions.
     pub(super) fn deprecation(self, text: Option<&str>) -> Option<String> {
         let own_words = text.filter(|text| !text.is_empty() && self.repairs.contains(Repair::Deprecations));
-        text.map(|_| own_words.map_or_else(|| "Deprecated".to_owned(), |text| text::plain(text, self.references)))
+        text.map(|_| own_words.map_or_else(|| "Deprecated".to_owned(), |text| text::clean_plain(text, self.references)))
     }
 
-    pub(super) fn property(self, field: &Field, entry: &Entry<'_>, place: Place, ty: TypeSpec) -> PropertySpec {
+    pub(super) fn property(
+        self,
+        field: &Field,
+        entry: &Entry<'_>,
+        place: PropertyLocation,
+        ty: TypeSpec,
+    ) -> PropertySpec {
         const WRITE_ONLY: &str = "**NOTE:** This field is write-only and its value will not be updated in state as part of read operations.\n";
-        let described = place != Place::DataSource || self.repairs.contains(Repair::Descriptions);
+        let described = place != PropertyLocation::DataSource || self.repairs.contains(Repair::Descriptions);
         let mut description = if described { self.describe(&entry.description.text) } else { String::new() };
         if field.write_only {
             description.insert_str(0, WRITE_ONLY);
         }
         PropertySpec {
             ty,
-            description: if place == Place::Nested { text::lines(&description) } else { description },
+            description: if place == PropertyLocation::Nested {
+                text::terminate_lines(&description)
+            } else {
+                description
+            },
             deprecation_message: self.deprecation(entry.deprecation),
             secret: field.sensitive,
             will_replace_on_changes: false,
@@ -96,11 +106,11 @@ impl Context<'_> {
         self,
         fields: impl Iterator<Item = &'f Field>,
         docs: Docs<'_>,
-        place: Place,
+        place: PropertyLocation,
         token: impl Fn(&Field, &ObjectNames) -> Rc<str>,
     ) -> Properties {
         let property = |field: &Field| {
-            let ty = self.ty(visible(field), &|table| token(field, table));
+            let ty = self.ty(pulumi_shape(field), &|table| token(field, table));
             (field.pulumi.to_string(), self.property(field, &docs.find(&field.terraform), place, ty))
         };
         fields.map(property).collect()
@@ -119,12 +129,12 @@ impl<'s> Writer<'s> {
         parent: &str,
         fields: &ObjectNames,
         docs: Docs<'_>,
-        place: Place,
+        place: PropertyLocation,
         keep: impl Fn(&Field) -> bool,
     ) -> Properties {
         let kept = fields.fields().filter(|field| keep(field));
         self.context
-            .properties(kept, docs, place, |field, table| self.objects.token(&name_inside(parent, field), table))
+            .properties(kept, docs, place, |field, table| self.objects.token(&nested_type_name(parent, field), table))
     }
 
     /// The named types of the module.
@@ -143,9 +153,12 @@ impl<'s> Writer<'s> {
     /// An object's definition, and the children that it refers to in property order.
     fn define<'o>(&self, object: &'o Object<'s>) -> (Rc<Definition>, Vec<&'o Child<'s>>) {
         let spec = ObjectTypeSpec {
-            properties: self
-                .context
-                .properties(object.table.fields(), object.docs, Place::Nested, |_, _| Rc::default()),
+            properties: self.context.properties(
+                object.table.fields(),
+                object.docs,
+                PropertyLocation::Nested,
+                |_, _| Rc::default(),
+            ),
             required: object.required(),
             language: object.language(),
             ..ObjectTypeSpec::default()

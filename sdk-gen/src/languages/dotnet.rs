@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use super::{last_part, title};
+use super::{capitalize, last_segment};
 use crate::package::spec::{
     ComplexTypeSpec, FunctionSpec, ObjectTypeSpec, PackageSpec, Properties, ResourceSpec, ReturnSpec,
 };
@@ -34,7 +34,7 @@ pub(crate) fn rename_members(spec: &mut PackageSpec) {
 }
 
 pub(crate) fn rename_in_resource(token: &str, resource: &mut ResourceSpec) {
-    let name = title(last_part(token));
+    let name = capitalize(last_segment(token));
     rename(&mut resource.properties, &[name.clone(), GET.to_owned()]);
     rename(&mut resource.input_properties, &[format!("{name}Args"), EMPTY.to_owned()]);
     if let Some(state) = &mut resource.state_inputs {
@@ -43,7 +43,7 @@ pub(crate) fn rename_in_resource(token: &str, resource: &mut ResourceSpec) {
 }
 
 pub(crate) fn rename_in_function(token: &str, function: &mut FunctionSpec) {
-    let name = title(last_part(token));
+    let name = capitalize(last_segment(token));
     if let Some(inputs) = &mut function.inputs {
         rename(&mut inputs.properties, &[format!("{name}Args"), format!("{name}InvokeArgs"), EMPTY.to_owned()]);
     }
@@ -54,7 +54,7 @@ pub(crate) fn rename_in_function(token: &str, function: &mut FunctionSpec) {
 
 pub(crate) fn rename_in_type(token: &str, object: &mut ObjectTypeSpec) {
     // One type generates several classes: inputs, lookup state, outputs and function results.
-    let name = title(last_part(token));
+    let name = capitalize(last_segment(token));
     let mut taken: Vec<String> = ["Args", "GetArgs", "InputArgs", "Result"].map(|end| format!("{name}{end}")).into();
     taken.extend([name, EMPTY.to_owned()]);
     rename(&mut object.properties, &taken);
@@ -62,7 +62,7 @@ pub(crate) fn rename_in_type(token: &str, object: &mut ObjectTypeSpec) {
 
 /// A quick check for [`rename_in_type`], which changes nothing if this returns false.
 pub(crate) fn may_rename_in_type(token: &str, object: &ObjectTypeSpec) -> bool {
-    let class = title(last_part(token));
+    let class = capitalize(last_segment(token));
     object.properties.keys().any(|name| member_starts_with(name, &class) || member_starts_with(name, EMPTY))
 }
 
@@ -94,5 +94,5 @@ fn rename(properties: &mut Properties, taken: &[String]) {
 
 /// The generator's default member name; see its `computePropertyNames`.
 fn member(name: &str) -> String {
-    name.split('-').map(title).collect()
+    name.split('-').map(capitalize).collect()
 }

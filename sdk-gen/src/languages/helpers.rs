@@ -2,28 +2,28 @@
 
 use std::collections::BTreeMap;
 
-use super::title;
+use super::capitalize;
 use crate::error::SchemaError;
 
 /// The owner of each class in any language. Names are case-insensitive because they are also file names.
 #[derive(Default)]
-pub(crate) struct Helpers(BTreeMap<String, String>);
+pub(crate) struct HelperClasses(BTreeMap<String, String>);
 
 /// Class suffixes for a resource: arguments in all languages, and state in Go. The Go generator resolves other
 /// collisions, such as `XOutput` and `GetX`, itself.
-const OF_RESOURCES: [&str; 3] = ["", "Args", "State"];
+const RESOURCE_SUFFIXES: [&str; 3] = ["", "Args", "State"];
 
 /// Class suffixes for a function: arguments and result in all languages, `XOutput` in TypeScript and Go, `XInvokeArgs`
 /// in .NET, `XPlainArgs` in Java, and the output variants of arguments and results.
-const OF_FUNCTIONS: [&str; 8] =
+const FUNCTION_SUFFIXES: [&str; 8] =
     ["", "Args", "Result", "Output", "OutputArgs", "ResultOutput", "InvokeArgs", "PlainArgs"];
 
-impl Helpers {
+impl HelperClasses {
     /// Reserves the classes of the component `name`. `what` describes the component in errors.
-    pub(crate) fn take(&mut self, name: &str, is_resource: bool, what: &str) -> Result<(), SchemaError> {
-        let ends: &[&str] = if is_resource { &OF_RESOURCES } else { &OF_FUNCTIONS };
+    pub(crate) fn reserve(&mut self, name: &str, is_resource: bool, what: &str) -> Result<(), SchemaError> {
+        let ends: &[&str] = if is_resource { &RESOURCE_SUFFIXES } else { &FUNCTION_SUFFIXES };
         for end in ends {
-            let class = format!("{}{end}", title(name));
+            let class = format!("{}{end}", capitalize(name));
             if let Some(first) = self.0.insert(class.to_lowercase(), what.to_owned()).filter(|first| first != what) {
                 return Err(SchemaError::ClassCollision { first, second: what.to_owned(), class });
             }

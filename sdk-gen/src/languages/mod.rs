@@ -3,14 +3,14 @@
 //!
 //! | Rule | Failure | Source | Fix |
 //! |---|---|---|---|
-//! | [`is_taken_in_objects`] | TypeScript: `{}` no longer matches an all-optional type | ECMA-262 `Object.prototype` | native: `Value` suffix |
-//! | [`is_taken_in_resources`] | TypeScript, Python: collision with a base class member | the SDKs' `Resource` and `CustomResource` | native: `Value` suffix |
+//! | [`is_reserved_object_member`] | TypeScript: `{}` no longer matches an all-optional type | ECMA-262 `Object.prototype` | native: `Value` suffix |
+//! | [`is_reserved_resource_member`] | TypeScript, Python: collision with a base class member | the SDKs' `Resource` and `CustomResource` | native: `Value` suffix |
 //! | [`is_reserved_in_javascript`] | TypeScript: `export function import`, `export const class` | ECMA-262 reserved words, which `tokenToFunctionName` and `genConfig` do not escape | native: `Function` suffix for functions, `Value` for settings |
-//! | [`python::is_taken`] | Python: a property shadows a builtin, member or parameter | the generator | native: `Value` suffix |
-//! | [`python::is_used_by_functions`] | Python: a function shadows a builtin that it calls | the generator | native: `Function` suffix |
+//! | [`python::is_reserved_property`] | Python: a property shadows a builtin, member or parameter | the generator | native: `Value` suffix |
+//! | [`python::shadows_builtin`] | Python: a function shadows a builtin that it calls | the generator | native: `Function` suffix |
 //! | [`unions`] | Python: unions reject list inputs, and list or object outputs | Pulumi's runtime | native: widened to `any` |
-//! | [`is_taken_by_packages`] | all: collision with a standard SDK class | `Provider`, `Config`, `Utilities`; `Inputs` and `Outputs` in .NET | native: the component kind as a suffix |
-//! | [`Helpers`] | all: a component collides with another's arguments class | the generators | native: an error |
+//! | [`is_reserved_class_name`] | all: collision with a standard SDK class | `Provider`, `Config`, `Utilities`; `Inputs` and `Outputs` in .NET | native: the component kind as a suffix |
+//! | [`HelperClasses`] | all: a component collides with another's arguments class | the generators | native: an error |
 //! | [`is_keyword`] | TypeScript, Go, .NET, Java: a positional parameter is a keyword | language specifications | the function takes an object |
 //! | [`dotnet`] | .NET: a member collides with its class or another member | CS0542, CS0102 | .NET name override |
 //! | [`namespaces`] | .NET: the namespace collides with a `Pulumi` class | the SDK | .NET namespace override |
@@ -25,11 +25,11 @@ pub(crate) mod unions;
 
 use serde_json::{Value, json};
 
-pub(crate) use helpers::Helpers;
+pub(crate) use helpers::HelperClasses;
 
 /// Whether every JavaScript object has this member. If a property redeclares it with another type, TypeScript rejects
 /// `{}`.
-pub(crate) fn is_taken_in_objects(name: &str) -> bool {
+pub(crate) fn is_reserved_object_member(name: &str) -> bool {
     const MEMBERS: &str =
         "constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString toString valueOf";
     MEMBERS.split_ascii_whitespace().any(|member| member == name)
@@ -37,7 +37,7 @@ pub(crate) fn is_taken_in_objects(name: &str) -> bool {
 
 /// Whether the class of a resource has a member of that name in some SDK: `getProvider` in TypeScript, the static `get` in
 /// Python, where a property and a method cannot share a name.
-pub(crate) fn is_taken_in_resources(name: &str) -> bool {
+pub(crate) fn is_reserved_resource_member(name: &str) -> bool {
     matches!(name, "get" | "getProvider")
 }
 
@@ -52,10 +52,10 @@ pub(crate) fn is_reserved_in_javascript(name: &str) -> bool {
 
 /// Whether every SDK has a class or module with this name, ignoring case because it is also a file name. Java's
 /// `functions` class is safe because it has the package name as a prefix.
-pub(crate) fn is_taken_by_packages(name: &str) -> bool {
-    const TAKEN: [&str; 8] =
+pub(crate) fn is_reserved_class_name(name: &str) -> bool {
+    const RESERVED_CLASSES: [&str; 8] =
         ["config", "index", "inputs", "outputs", "provider", "providerargs", "pulumi", "utilities"];
-    TAKEN.contains(&name.to_ascii_lowercase().as_str())
+    RESERVED_CLASSES.contains(&name.to_ascii_lowercase().as_str())
 }
 
 /// Whether a camel-case parameter name is a keyword in TypeScript (strict mode), Python, Go, C# or Java.
@@ -83,24 +83,24 @@ pub(crate) fn namespaces(package: &str) -> Option<Value> {
 /// Overrides the Go import path if the package name is invalid in Go. Only the last segment differs from the
 /// generator's default (`ExtractModulePath`).
 pub(crate) fn go_import_path(package: &str) -> Option<String> {
-    const REFUSED: &str = "break case chan const continue default defer else fallthrough for func go goto if import init \
+    const INVALID_NAMES: &str = "break case chan const continue default defer else fallthrough for func go goto if import init \
                            interface internal main map package range return select struct switch type var vendor";
     let name = package.replace('-', "");
-    let refused = REFUSED.split_ascii_whitespace().any(|word| word == name);
+    let refused = INVALID_NAMES.split_ascii_whitespace().any(|word| word == name);
     refused.then(|| format!("example.com/pulumi-{package}/sdk/go/{name}package"))
 }
 
 fn dotnet_namespace(package: &str) -> String {
-    package.split('-').map(title).collect()
+    package.split('-').map(capitalize).collect()
 }
 
 /// The last segment of a token.
-pub(crate) fn last_part(token: &str) -> &str {
+pub(crate) fn last_segment(token: &str) -> &str {
     token.rsplit(':').next().unwrap_or(token)
 }
 
 /// Capitalizes the first character.
-pub(crate) fn title(name: &str) -> String {
+pub(crate) fn capitalize(name: &str) -> String {
     let mut characters = name.chars();
     let mut out = String::with_capacity(name.len());
     out.extend(characters.next().into_iter().flat_map(char::to_uppercase));

@@ -19,11 +19,11 @@
 use crate::native::Level;
 
 /// The members of a `dict`.
-const DICT: [&str; 11] =
+const DICT_MEMBERS: [&str; 11] =
     ["clear", "copy", "fromkeys", "get", "items", "keys", "pop", "popitem", "setdefault", "update", "values"];
 
 /// Builtins that functions and their result classes call.
-const USED_BY_FUNCTIONS: [&str; 7] = ["bool", "dict", "float", "int", "isinstance", "list", "str"];
+const FUNCTION_BUILTINS: [&str; 7] = ["bool", "dict", "float", "int", "isinstance", "list", "str"];
 
 /// Modules that all classes use, as the generator imports them.
 const MODULES: [&str; 2] = ["_builtins", "_utilities"];
@@ -33,7 +33,7 @@ const MODULES: [&str; 2] = ["_builtins", "_utilities"];
 const WARNINGS: &str = "warnings";
 
 /// The members of `CustomResource` and `ProviderResource` in `pulumi/resource.py`, except `id` and `urn`.
-const OF_RESOURCES: [&str; 5] = [
+const RESOURCE_MEMBERS: [&str; 5] = [
     "get_provider",
     "pulumi_resource_name",
     "pulumi_resource_type",
@@ -42,26 +42,26 @@ const OF_RESOURCES: [&str; 5] = [
 ];
 
 /// Parameters and builtins that resource constructors use.
-const USED_BY_CONSTRUCTORS: [&str; 4] = ["isinstance", "opts", "resource_name", "super"];
+const CONSTRUCTOR_NAMES: [&str; 4] = ["isinstance", "opts", "resource_name", "super"];
 
 /// Whether the property name is reserved at this level.
-pub(crate) fn is_taken(level: Level, name: &str) -> bool {
-    let name = self::name(name);
+pub(crate) fn is_reserved_property(level: Level, name: &str) -> bool {
+    let name = self::to_snake_case(name);
     let is_in = |names: &[&str]| names.contains(&name.as_str());
-    let is_used_by_resources = || name == WARNINGS || is_in(&USED_BY_CONSTRUCTORS) || is_in(&OF_RESOURCES);
+    let is_used_by_resources = || name == WARNINGS || is_in(&CONSTRUCTOR_NAMES) || is_in(&RESOURCE_MEMBERS);
     name == "str"
         || is_in(&MODULES)
         || match level {
             Level::Provider => is_used_by_resources(),
             Level::Resource | Level::Action => name == "exists" || is_used_by_resources(),
-            Level::Function | Level::List => name == "opts" || is_in(&USED_BY_FUNCTIONS),
-            Level::Nested => name == WARNINGS || is_in(&DICT),
+            Level::Function | Level::List => name == "opts" || is_in(&FUNCTION_BUILTINS),
+            Level::Nested => name == WARNINGS || is_in(&DICT_MEMBERS),
         }
 }
 
 /// Whether a function with this name would shadow a builtin that it calls.
-pub(crate) fn is_used_by_functions(name: &str) -> bool {
-    USED_BY_FUNCTIONS.contains(&self::name(name).as_str())
+pub(crate) fn shadows_builtin(name: &str) -> bool {
+    FUNCTION_BUILTINS.contains(&self::to_snake_case(name).as_str())
 }
 
 /// The name of a property in a Python SDK.
@@ -70,39 +70,39 @@ pub fn identifier(property: &str) -> String {
     const KEYWORDS: &str = "and as assert async await break class continue def del elif else except exec finally for \
                             from global if import in is lambda nonlocal not or pass print raise return try while with \
                             yield";
-    let name = name(property);
+    let name = to_snake_case(property);
     if KEYWORDS.split(' ').any(|keyword| keyword == name) { name + "_" } else { name }
 }
 
 /// Converts a name to snake case like `PyName` in `pkg/codegen/python/python.go`, without escaping keywords. A digit or
 /// `s` after an acronym belongs to the acronym.
-pub(crate) fn name(name: &str) -> String {
+pub(crate) fn to_snake_case(name: &str) -> String {
     #[derive(PartialEq)]
-    enum Last {
+    enum PreviousChar {
         Upper,
         Acronym,
         Other,
     }
     let mut words: Vec<String> = Vec::new();
     let mut word = String::new();
-    let mut last = Last::Other;
+    let mut last = PreviousChar::Other;
     for character in name.chars() {
         let upper = character.is_uppercase();
         match last {
-            Last::Other if upper => {
+            PreviousChar::Other if upper => {
                 if !word.is_empty() {
                     words.push(std::mem::take(&mut word));
                 }
-                last = Last::Upper;
+                last = PreviousChar::Upper;
             }
-            Last::Upper | Last::Acronym if upper => last = Last::Acronym,
-            Last::Acronym if !character.is_ascii_digit() && character != 's' => {
+            PreviousChar::Upper | PreviousChar::Acronym if upper => last = PreviousChar::Acronym,
+            PreviousChar::Acronym if !character.is_ascii_digit() && character != 's' => {
                 let begun = word.pop();
                 words.push(std::mem::take(&mut word));
                 word.extend(begun);
-                last = Last::Other;
+                last = PreviousChar::Other;
             }
-            _ => last = Last::Other,
+            _ => last = PreviousChar::Other,
         }
         word.extend(character.to_lowercase());
     }
@@ -127,14 +127,14 @@ mod tests {
             ("getHTTPServer", "get_http_server"),
         ];
         for (given, expected) in cases {
-            assert_eq!(name(given), expected, "{given}");
+            assert_eq!(to_snake_case(given), expected, "{given}");
         }
     }
 
     #[test]
     fn reserved_names_depend_on_level() {
         let all = [Level::Provider, Level::Resource, Level::Action, Level::Function, Level::List, Level::Nested];
-        let taken = |name| all.into_iter().filter(|level| is_taken(*level, name)).collect::<Vec<_>>();
+        let taken = |name| all.into_iter().filter(|level| is_reserved_property(*level, name)).collect::<Vec<_>>();
         assert_eq!(taken("str"), all);
         assert_eq!(taken("_builtins"), all);
         assert_eq!(taken("opts"), all[..5]);
@@ -147,7 +147,7 @@ mod tests {
         assert_eq!(taken("dict"), all[3..5]);
         assert_eq!(taken("items"), all[5..]);
         assert_eq!(taken("setDefault"), []);
-        assert!(is_used_by_functions("list"));
-        assert!(!is_used_by_functions("opts"));
+        assert!(shadows_builtin("list"));
+        assert!(!shadows_builtin("opts"));
     }
 }

@@ -24,81 +24,85 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::package::spec::{ComplexTypeSpec, ObjectTypeSpec, PackageSpec, PropertySpec, ReturnSpec, TypeSpec};
 
 /// The suffix of a type's output variant. No generated helper class uses it.
-const RETURNED: &str = "Returned";
+const OUTPUT_SUFFIX: &str = "Returned";
 
 /// Whether values are inputs or outputs.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Way {
-    Given,
-    Returned,
+enum Direction {
+    Input,
+    Output,
 }
 
 /// Widens the unions that Python cannot handle.
 pub(crate) fn widen(spec: &mut PackageSpec) {
     let types = std::mem::take(&mut spec.types);
-    let mut widening = Widening { types: &types, twins: BTreeMap::new() };
-    let given = widening.reached(types_of(spec, Way::Given));
-    let returned = widening.reached(types_of(spec, Way::Returned));
-    widening.twins = widening.twins(given.intersection(&returned));
+    let mut widening = UnionWidener { types: &types, twins: BTreeMap::new() };
+    let given = widening.reachable_tokens(root_types(spec, Direction::Input));
+    let returned = widening.reachable_tokens(root_types(spec, Direction::Output));
+    widening.twins = widening.output_variants(given.intersection(&returned));
     for resource in spec.resources.values_mut() {
-        widening.properties(resource.properties.values_mut(), Way::Returned);
-        widening.properties(resource.input_properties.values_mut(), Way::Given);
+        widening.widen_properties(resource.properties.values_mut(), Direction::Output);
+        widening.widen_properties(resource.input_properties.values_mut(), Direction::Input);
         let state = resource.state_inputs.iter_mut().flat_map(|state| state.properties.values_mut());
-        widening.properties(state, Way::Given);
+        widening.widen_properties(state, Direction::Input);
     }
     for function in spec.functions.values_mut() {
         match &mut function.outputs {
-            Some(ReturnSpec::Object(object)) => widening.properties(object.properties.values_mut(), Way::Returned),
-            Some(ReturnSpec::Value(ty)) => widening.widen(ty, Way::Returned),
+            Some(ReturnSpec::Object(object)) => {
+                widening.widen_properties(object.properties.values_mut(), Direction::Output)
+            }
+            Some(ReturnSpec::Value(ty)) => widening.widen(ty, Direction::Output),
             None => {}
         }
     }
     for (token, ty) in &types {
-        let way = if given.contains(token) { Way::Given } else { Way::Returned };
-        spec.types.insert(token.clone(), widening.complex(ty, way));
+        let way = if given.contains(token) { Direction::Input } else { Direction::Output };
+        spec.types.insert(token.clone(), widening.widen_complex(ty, way));
         if let Some(twin) = widening.twins.get(token) {
-            spec.types.insert(twin.clone(), widening.complex(ty, Way::Returned));
+            spec.types.insert(twin.clone(), widening.widen_complex(ty, Direction::Output));
         }
     }
 }
 
 /// The types of all inputs or all outputs.
-fn types_of(spec: &PackageSpec, way: Way) -> Vec<&TypeSpec> {
+fn root_types(spec: &PackageSpec, way: Direction) -> Vec<&TypeSpec> {
     let mut properties: Vec<&PropertySpec> = Vec::new();
     let mut values = Vec::new();
-    if way == Way::Given {
+    if way == Direction::Input {
         properties.extend(spec.config.variables.values());
         properties.extend(spec.provider.input_properties.values());
     }
     for resource in spec.resources.values() {
         match way {
-            Way::Given => {
+            Direction::Input => {
                 properties.extend(resource.input_properties.values());
                 properties.extend(resource.state_inputs.iter().flat_map(|state| state.properties.values()));
             }
-            Way::Returned => properties.extend(resource.properties.values()),
+            Direction::Output => properties.extend(resource.properties.values()),
         }
     }
     for function in spec.functions.values() {
         match (way, &function.outputs) {
-            (Way::Given, _) => properties.extend(function.inputs.iter().flat_map(|inputs| inputs.properties.values())),
-            (Way::Returned, Some(ReturnSpec::Object(object))) => properties.extend(object.properties.values()),
-            (Way::Returned, Some(ReturnSpec::Value(ty))) => values.push(ty),
-            (Way::Returned, None) => {}
+            (Direction::Input, _) => {
+                properties.extend(function.inputs.iter().flat_map(|inputs| inputs.properties.values()))
+            }
+            (Direction::Output, Some(ReturnSpec::Object(object))) => properties.extend(object.properties.values()),
+            (Direction::Output, Some(ReturnSpec::Value(ty))) => values.push(ty),
+            (Direction::Output, None) => {}
         }
     }
     values.extend(properties.into_iter().map(|property| &property.ty));
     values
 }
 
-struct Widening<'t> {
+struct UnionWidener<'t> {
     /// The package's original types.
     types: &'t BTreeMap<String, ComplexTypeSpec>,
     /// Maps input types to their output variants.
     twins: BTreeMap<String, String>,
 }
 
-impl Widening<'_> {
+impl UnionWidener<'_> {
     fn object(&self, ty: &TypeSpec) -> Option<&ObjectTypeSpec> {
         match self.types.get(ty.token()?)? {
             ComplexTypeSpec::Object(object) => Some(object),
@@ -107,7 +111,7 @@ impl Widening<'_> {
     }
 
     /// The tokens reachable from these types.
-    fn reached(&self, types: Vec<&TypeSpec>) -> BTreeSet<String> {
+    fn reachable_tokens(&self, types: Vec<&TypeSpec>) -> BTreeSet<String> {
         let (mut reached, mut left) = (BTreeSet::new(), types);
         while let Some(ty) = left.pop() {
             left.extend(ty.parts());
@@ -123,18 +127,18 @@ impl Widening<'_> {
     }
 
     /// Finds the shared types that must be split, and assigns a token to each output variant.
-    fn twins<'a>(&self, both: impl Iterator<Item = &'a String>) -> BTreeMap<String, String> {
+    fn output_variants<'a>(&self, both: impl Iterator<Item = &'a String>) -> BTreeMap<String, String> {
         let mut taken: BTreeSet<String> = self.types.keys().map(|token| token.to_lowercase()).collect();
         let differs = |token: &&String| {
-            let inside = self.reached(vec![&TypeSpec::named(token)]);
+            let inside = self.reachable_tokens(vec![&TypeSpec::named(token)]);
             let objects = inside.iter().filter_map(|token| self.object(&TypeSpec::named(token)));
             let mut types = objects.flat_map(|object| object.properties.values()).map(|property| &property.ty);
-            types.any(|ty| self.is_lost(ty, Way::Returned))
+            types.any(|ty| self.is_unsupported(ty, Direction::Output))
         };
         let twin = |token: &String| {
-            let mut twin = format!("{token}{RETURNED}");
+            let mut twin = format!("{token}{OUTPUT_SUFFIX}");
             while !taken.insert(twin.to_lowercase()) {
-                twin.push_str(RETURNED);
+                twin.push_str(OUTPUT_SUFFIX);
             }
             (token.clone(), twin)
         };
@@ -142,30 +146,30 @@ impl Widening<'_> {
     }
 
     /// Whether Python fails on some values of this type, ignoring referenced types.
-    fn is_lost(&self, ty: &TypeSpec, way: Way) -> bool {
+    fn is_unsupported(&self, ty: &TypeSpec, way: Direction) -> bool {
         let is_object = |ty: &TypeSpec| ty.is_map() || self.object(ty).is_some();
-        ty.alternatives().iter().any(|one| one.is_array() || (way == Way::Returned && is_object(one)))
-            || ty.parts().any(|part| self.is_lost(part, way))
+        ty.alternatives().iter().any(|one| one.is_array() || (way == Direction::Output && is_object(one)))
+            || ty.parts().any(|part| self.is_unsupported(part, way))
     }
 
-    fn widen(&self, ty: &mut TypeSpec, way: Way) {
-        if let (Way::Returned, Some(twin)) = (way, ty.token().and_then(|token| self.twins.get(token))) {
+    fn widen(&self, ty: &mut TypeSpec, way: Direction) {
+        if let (Direction::Output, Some(twin)) = (way, ty.token().and_then(|token| self.twins.get(token))) {
             *ty = TypeSpec::named(twin);
         }
-        if !ty.alternatives().is_empty() && self.is_lost(ty, way) {
+        if !ty.alternatives().is_empty() && self.is_unsupported(ty, way) {
             *ty = TypeSpec::any();
         }
         ty.parts_mut().for_each(|part| self.widen(part, way));
     }
 
-    fn properties<'p>(&self, properties: impl Iterator<Item = &'p mut PropertySpec>, way: Way) {
+    fn widen_properties<'p>(&self, properties: impl Iterator<Item = &'p mut PropertySpec>, way: Direction) {
         properties.for_each(|property| self.widen(&mut property.ty, way));
     }
 
-    fn complex(&self, ty: &ComplexTypeSpec, way: Way) -> ComplexTypeSpec {
+    fn widen_complex(&self, ty: &ComplexTypeSpec, way: Direction) -> ComplexTypeSpec {
         let mut ty = ty.clone();
         if let ComplexTypeSpec::Object(object) = &mut ty {
-            self.properties(object.properties.values_mut(), way);
+            self.widen_properties(object.properties.values_mut(), way);
         }
         ty
     }

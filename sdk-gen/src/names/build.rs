@@ -16,7 +16,7 @@ use crate::native::{self, ComponentKind, Level};
 
 /// The table of the provider's configuration.
 pub(crate) fn build_provider(schema: &Schema) -> Result<Arc<ObjectNames>, SchemaError> {
-    let place = Place { text: "provider configuration".to_owned(), level: Level::Provider, depth: 0 };
+    let place = SchemaLocation { text: "provider configuration".to_owned(), level: Level::Provider, depth: 0 };
     block(&schema.block, &place)
 }
 
@@ -28,14 +28,14 @@ pub(crate) fn build_component(
     schema: &Schema,
     all: &ProviderSchema,
 ) -> Result<Arc<ComponentNames>, SchemaError> {
-    let place = Place::root(kind, type_name);
+    let place = SchemaLocation::root(kind, type_name);
     let fields = block(&schema.block, &place)?;
     let id = if kind == ComponentKind::Resource { resource_id(&fields) } else { ResourceId::Absent };
     let returns = match kind {
         ComponentKind::ListResource => Returns::Object(list_result(type_name, all, &place)?),
         _ => Returns::Fields,
     };
-    let (own, type_name) = (own_inputs(kind), Arc::clone(type_name));
+    let (own, type_name) = (pulumi_only_inputs(kind), Arc::clone(type_name));
     let parameters = Arc::default();
     Ok(Arc::new(ComponentNames { kind, token, type_name, fields, own, parameters, returns, id }))
 }
@@ -47,16 +47,16 @@ pub(crate) fn build_function(
     signature: &FunctionSignature,
 ) -> Result<Arc<ComponentNames>, SchemaError> {
     let kind = ComponentKind::Function;
-    let place = Place::root(kind, name);
+    let place = SchemaLocation::root(kind, name);
     let mut fields = Vec::new();
     for parameter in &signature.parameters {
         let (required, optional) = (!parameter.allow_null, parameter.allow_null);
-        fields.push(Field { required, optional, ..member(&parameter.name, &parameter.ty, &place)? });
+        fields.push(Field { required, optional, ..plain_field(&parameter.name, &parameter.ty, &place)? });
     }
     if let Some(rest) = &signature.variadic {
-        fields.push(Field { optional: true, ..member(&rest.name, &Type::list(rest.ty.clone()), &place)? });
+        fields.push(Field { optional: true, ..plain_field(&rest.name, &Type::list(rest.ty.clone()), &place)? });
     }
-    let returned = shape(&signature.returns, &place.inside("result")?)?;
+    let returned = shape(&signature.returns, &place.child("result")?)?;
     let returns = match returned {
         Shape::Object(names) => Returns::Object(names),
         shape => {
@@ -66,13 +66,13 @@ pub(crate) fn build_function(
         }
     };
     let parameters = fields.iter().map(|field| Arc::clone(&field.terraform)).collect();
-    let (fields, own, type_name) = (table(fields, &place)?, own_inputs(kind), Arc::clone(name));
+    let (fields, own, type_name) = (table(fields, &place)?, pulumi_only_inputs(kind), Arc::clone(name));
     let id = ResourceId::Absent;
     Ok(Arc::new(ComponentNames { kind, token, type_name, fields, own, parameters, returns, id }))
 }
 
 /// A component's Pulumi-only inputs.
-pub(crate) fn own_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
+pub(crate) fn pulumi_only_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
     let input = |terraform: &str, pulumi: &str, shape: Shape| Field {
         optional: true,
         ..Field::new(terraform.into(), pulumi.into(), shape.ty(), shape)
@@ -89,18 +89,18 @@ pub(crate) fn own_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
 
 /// The result of a list resource. Each item has a display name, an identity if the resource has one, and optionally the
 /// full object.
-fn list_result(type_name: &str, all: &ProviderSchema, place: &Place) -> Result<Arc<ObjectNames>, SchemaError> {
-    let place = Place { level: Level::Nested, ..place.inside("results")? };
+fn list_result(type_name: &str, all: &ProviderSchema, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
+    let place = SchemaLocation { level: Level::Nested, ..place.child("results")? };
     let found = |terraform: &str, pulumi: &str, shape: Shape| Field {
         computed: true,
         ..Field::new(terraform.into(), pulumi.into(), shape.ty(), shape)
     };
     let mut fields = vec![found("display_name", "displayName", Shape::String)];
     if let Some(identity) = all.identities.get(type_name) {
-        fields.push(found("identity", "identity", shape(&identity.implied_type(), &place.inside("identity")?)?));
+        fields.push(found("identity", "identity", shape(&identity.implied_type(), &place.child("identity")?)?));
     }
     if let Some(resource) = all.resources.get(type_name) {
-        let object = Shape::Object(block(&resource.block, &place.inside("resource")?)?);
+        let object = Shape::Object(block(&resource.block, &place.child("resource")?)?);
         // Only present with `includeResource`.
         fields.push(Field { computed: false, optional: true, ..found("resource", "resource", object) });
     }
@@ -118,19 +118,19 @@ fn resource_id(fields: &ObjectNames) -> ResourceId {
 }
 
 /// The current position in the schema.
-struct Place {
+struct SchemaLocation {
     /// For messages.
     text: String,
     level: Level,
     depth: usize,
 }
 
-impl Place {
+impl SchemaLocation {
     fn root(kind: ComponentKind, type_name: &str) -> Self {
         Self { text: format!("{kind} {type_name}"), level: kind.level(), depth: 0 }
     }
 
-    fn inside(&self, name: &str) -> Result<Self, SchemaError> {
+    fn child(&self, name: &str) -> Result<Self, SchemaError> {
         let text = match self.level {
             Level::Nested => format!("{}.{name}", self.text),
             _ => format!("{}, {name}", self.text),
@@ -142,7 +142,7 @@ impl Place {
     }
 }
 
-fn block(block: &Block, place: &Place) -> Result<Arc<ObjectNames>, SchemaError> {
+fn block(block: &Block, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
     let mut fields = attributes(&block.attributes, place)?;
     for nested in &block.blocks {
         fields.push(nested_block(nested, place)?);
@@ -150,12 +150,12 @@ fn block(block: &Block, place: &Place) -> Result<Arc<ObjectNames>, SchemaError> 
     table(fields, place)
 }
 
-fn attributes(attributes: &[Attribute], place: &Place) -> Result<Vec<Field>, SchemaError> {
+fn attributes(attributes: &[Attribute], place: &SchemaLocation) -> Result<Vec<Field>, SchemaError> {
     attributes.iter().map(|item| attribute(item, place)).collect()
 }
 
-fn attribute(attribute: &Attribute, place: &Place) -> Result<Field, SchemaError> {
-    let inside = place.inside(&attribute.name)?;
+fn attribute(attribute: &Attribute, place: &SchemaLocation) -> Result<Field, SchemaError> {
+    let inside = place.child(&attribute.name)?;
     let (shape, source) = match &attribute.ty {
         AttributeType::Plain(ty) => (shape(ty, &inside)?, Source::Attribute),
         AttributeType::Nested(nested) => {
@@ -171,7 +171,7 @@ fn attribute(attribute: &Attribute, place: &Place) -> Result<Field, SchemaError>
         && !attribute.required
         && !attribute.optional
         && !attribute.sensitive;
-    let names = names(&attribute.name, attribute.annotations.as_deref(), is_id, place)?;
+    let names = named_field(&attribute.name, attribute.annotations.as_deref(), is_id, place)?;
     Ok(Field {
         ty,
         shape,
@@ -188,8 +188,8 @@ fn attribute(attribute: &Attribute, place: &Place) -> Result<Field, SchemaError>
     })
 }
 
-fn nested_block(nested: &NestedBlock, place: &Place) -> Result<Field, SchemaError> {
-    let content = block(&nested.block, &place.inside(&nested.name)?)?;
+fn nested_block(nested: &NestedBlock, place: &SchemaLocation) -> Result<Field, SchemaError> {
+    let content = block(&nested.block, &place.child(&nested.name)?)?;
     Ok(Field {
         ty: nested.implied_type(),
         shape: wrap(nested.nesting, Shape::Object(content)),
@@ -197,36 +197,36 @@ fn nested_block(nested: &NestedBlock, place: &Place) -> Result<Field, SchemaErro
         required: nested.min_items > 0,
         optional: nested.min_items == 0,
         computed: nested.block.computed,
-        ..names(&nested.name, None, false, place)?
+        ..named_field(&nested.name, None, false, place)?
     })
 }
 
 /// A field of a plain type that is neither required nor optional yet.
-fn member(name: &Arc<str>, ty: &Type, place: &Place) -> Result<Field, SchemaError> {
-    let shape = shape(ty, &place.inside(name)?)?;
-    Ok(Field { ty: ty.without_optional(), shape, ..names(name, None, false, place)? })
+fn plain_field(name: &Arc<str>, ty: &Type, place: &SchemaLocation) -> Result<Field, SchemaError> {
+    let shape = shape(ty, &place.child(name)?)?;
+    Ok(Field { ty: ty.without_optional(), shape, ..named_field(name, None, false, place)? })
 }
 
 /// The structure of a type.
-fn shape(ty: &Type, place: &Place) -> Result<Shape, SchemaError> {
+fn shape(ty: &Type, place: &SchemaLocation) -> Result<Shape, SchemaError> {
     Ok(match ty {
         Type::String => Shape::String,
         Type::Number => Shape::Number,
         Type::Bool => Shape::Bool,
         Type::Dynamic => Shape::Dynamic,
-        Type::List(element) => Shape::List(Arc::new(shape(element, &place.inside("*")?)?)),
-        Type::Set(element) => Shape::Set(Arc::new(shape(element, &place.inside("*")?)?)),
-        Type::Map(element) => Shape::Map(Arc::new(shape(element, &place.inside("*")?)?)),
+        Type::List(element) => Shape::List(Arc::new(shape(element, &place.child("*")?)?)),
+        Type::Set(element) => Shape::Set(Arc::new(shape(element, &place.child("*")?)?)),
+        Type::Map(element) => Shape::Map(Arc::new(shape(element, &place.child("*")?)?)),
         Type::Object(object) => {
             let members = object.attributes.iter().map(|(name, ty)| {
                 let optional = object.optional.contains(name);
-                Ok(Field { required: !optional, optional, ..member(name, ty, place)? })
+                Ok(Field { required: !optional, optional, ..plain_field(name, ty, place)? })
             });
             Shape::Object(table(members.collect::<Result<_, _>>()?, place)?)
         }
         Type::Tuple(elements) => {
             let elements =
-                elements.iter().enumerate().map(|(index, element)| shape(element, &place.inside(&index.to_string())?));
+                elements.iter().enumerate().map(|(index, element)| shape(element, &place.child(&index.to_string())?));
             Shape::Tuple(elements.collect::<Result<_, _>>()?)
         }
     })
@@ -243,11 +243,11 @@ pub(crate) fn wrap(nesting: Nesting, object: Shape) -> Shape {
 }
 
 /// A field with its three names and nothing else set.
-fn names(
+fn named_field(
     terraform: &Arc<str>,
     annotations: Option<&Annotations>,
     is_id: bool,
-    place: &Place,
+    place: &SchemaLocation,
 ) -> Result<Field, SchemaError> {
     let explicit = annotations.and_then(|annotations| annotations.pulumi_name.clone());
     let pulumi = match explicit {
@@ -276,11 +276,11 @@ fn names(
 }
 
 /// Sorts fields into a table and rejects duplicate names.
-fn table(mut fields: Vec<Field>, place: &Place) -> Result<Arc<ObjectNames>, SchemaError> {
+fn table(mut fields: Vec<Field>, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
     fields.sort_by(|left, right| left.terraform.cmp(&right.terraform));
-    unique(fields.iter(), "Terraform", place, |field| field.terraform.to_string())?;
+    ensure_unique(fields.iter(), "Terraform", place, |field| field.terraform.to_string())?;
     // Some SDK generators ignore case and non-alphanumeric characters.
-    unique(fields.iter(), "Pulumi programs", place, |field| {
+    ensure_unique(fields.iter(), "Pulumi programs", place, |field| {
         field
             .pulumi
             .chars()
@@ -290,14 +290,14 @@ fn table(mut fields: Vec<Field>, place: &Place) -> Result<Arc<ObjectNames>, Sche
     })?;
     // Only explicit script names can collide: the built-in `id` can coexist with a script's renamed `id`.
     let is_scripts = |field: &&Field| field.annotations.as_ref().is_some_and(|given| given.script_name.is_some());
-    unique(fields.iter().filter(is_scripts), "scripts", place, |field| field.script.to_string())?;
+    ensure_unique(fields.iter().filter(is_scripts), "scripts", place, |field| field.script.to_string())?;
     Ok(Arc::new(ObjectNames::new(fields)))
 }
 
-fn unique<'f>(
+fn ensure_unique<'f>(
     fields: impl Iterator<Item = &'f Field>,
     language: &'static str,
-    place: &Place,
+    place: &SchemaLocation,
     key: impl Fn(&Field) -> String,
 ) -> Result<(), SchemaError> {
     let mut seen: BTreeMap<String, &Field> = BTreeMap::new();

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Nesting};
 
-pub(crate) use build::{build_component, build_function, build_provider, own_inputs, wrap};
+pub(crate) use build::{build_component, build_function, build_provider, pulumi_only_inputs, wrap};
 pub(crate) use package::NameSource;
 pub use package::PackageNames;
 
@@ -161,7 +161,7 @@ impl ObjectNames {
         Self { fields, by_pulumi, by_script, renamed: BTreeMap::new() }
     }
 
-    pub(crate) fn with_renamed(self, renamed: BTreeMap<Arc<str>, Arc<str>>) -> Self {
+    pub(crate) fn with_renames(self, renamed: BTreeMap<Arc<str>, Arc<str>>) -> Self {
         Self { renamed, ..self }
     }
 
@@ -182,16 +182,16 @@ impl ObjectNames {
     #[must_use]
     pub fn by_pulumi(&self, name: &str) -> Option<&Field> {
         let name = self.renamed.get(name).map_or(name, |current| current);
-        self.look_up(&self.by_pulumi, name, |field| &field.pulumi)
+        self.lookup(&self.by_pulumi, name, |field| &field.pulumi)
     }
 
     /// The field with that script name.
     #[must_use]
     pub fn by_script(&self, name: &str) -> Option<&Field> {
-        self.look_up(&self.by_script, name, |field| &field.script)
+        self.lookup(&self.by_script, name, |field| &field.script)
     }
 
-    fn look_up(&self, order: &[usize], name: &str, key: impl Fn(&Field) -> &Arc<str>) -> Option<&Field> {
+    fn lookup(&self, order: &[usize], name: &str, key: impl Fn(&Field) -> &Arc<str>) -> Option<&Field> {
         let found =
             order.binary_search_by(|position| self.fields.get(*position).map(|field| &**key(field)).cmp(&Some(name)));
         order.get(found.ok()?).and_then(|position| self.fields.get(*position))

@@ -36,9 +36,9 @@ pub(crate) trait NameSource: Send + Sync + RefUnwindSafe {
     }
 }
 
-struct Built(Vec<Arc<ComponentNames>>);
+struct EagerNames(Vec<Arc<ComponentNames>>);
 
-impl NameSource for Built {
+impl NameSource for EagerNames {
     fn get(&self, index: usize) -> Result<Option<&Arc<ComponentNames>>, GenerateError> {
         Ok(self.0.get(index))
     }
@@ -46,7 +46,7 @@ impl NameSource for Built {
 
 impl PackageNames {
     pub(crate) fn new(package: Arc<str>, provider: Arc<ObjectNames>, components: Vec<Arc<ComponentNames>>) -> Self {
-        let source = Arc::new(Built(components));
+        let source = Arc::new(EagerNames(components));
         let listed = source.0.iter().map(|names| (names.kind, &names.type_name, &names.token));
         Self::with_source(package, provider, source.clone(), listed)
     }

@@ -8,18 +8,18 @@ use std::borrow::Cow;
 use serde::{Serialize, Serializer};
 
 pub(super) fn description<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> {
-    escaped_description(text).serialize(serializer)
+    escape_description(text).serialize(serializer)
 }
 
 pub(super) fn deprecation<S: Serializer>(text: &Option<String>, serializer: S) -> Result<S::Ok, S::Error> {
-    text.as_deref().map(escaped_deprecation).serialize(serializer)
+    text.as_deref().map(escape_deprecation).serialize(serializer)
 }
 
-fn escaped_description(text: &str) -> Cow<'_, str> {
-    if !text.contains(is_unusual) && !text.contains("\\u") && !text.contains("{{%") {
+fn escape_description(text: &str) -> Cow<'_, str> {
+    if !text.contains(is_unprintable) && !text.contains("\\u") && !text.contains("{{%") {
         return Cow::Borrowed(text);
     }
-    let text = printable(text);
+    let text = to_printable(text);
     let (mut escaped, mut is_escape) = (String::with_capacity(text.len()), false);
     for (at, character) in text.char_indices() {
         // Java reads `\u` as an escape even inside a comment.
@@ -38,17 +38,17 @@ fn escaped_description(text: &str) -> Cow<'_, str> {
 }
 
 /// TypeScript and Java put the message in a block comment, and Python between triple quotes.
-fn escaped_deprecation(text: &str) -> String {
-    let text = printable(text).replace('\\', "\\\\").replace("*/", "*&#47;").replace("\"\"\"", "'''");
-    format!("{}{}", escaped_description(&text), if text.ends_with('"') { " " } else { "" })
+fn escape_deprecation(text: &str) -> String {
+    let text = to_printable(text).replace('\\', "\\\\").replace("*/", "*&#47;").replace("\"\"\"", "'''");
+    format!("{}{}", escape_description(&text), if text.ends_with('"') { " " } else { "" })
 }
 
 /// Generators start a new line comment only after `\n`, and some compilers reject control characters.
-fn printable(text: &str) -> String {
-    text.replace("\r\n", "\n").replace(['\r', '\u{85}', '\u{2028}', '\u{2029}'], "\n").replace(is_unusual, " ")
+fn to_printable(text: &str) -> String {
+    text.replace("\r\n", "\n").replace(['\r', '\u{85}', '\u{2028}', '\u{2029}'], "\n").replace(is_unprintable, " ")
 }
 
-fn is_unusual(character: char) -> bool {
+fn is_unprintable(character: char) -> bool {
     (character.is_control() && !matches!(character, '\n' | '\t'))
         || matches!(character, '\u{2028}' | '\u{2029}' | '\u{feff}')
 }
@@ -66,14 +66,14 @@ mod tests {
             (r"C:\users\", r"C:\\users\\"),
             (r#"Use "size" instead."#, r#"Use "size" instead."#),
         ] {
-            assert_eq!(escaped_deprecation(text), expected);
+            assert_eq!(escape_deprecation(text), expected);
         }
     }
 
     #[test]
     fn escapes_terminators_in_descriptions() {
-        assert_eq!(escaped_description("a\rcode();\u{2028}b\0\r\n"), "a\ncode();\nb \n");
-        assert_eq!(escaped_description(r"\u002a/ \\u \d"), r"\\u002a/ \\u \d");
-        assert_eq!(escaped_description("{{% ref x %}} {{% examples %}}"), "{{ % ref x %}} {{% examples %}}");
+        assert_eq!(escape_description("a\rcode();\u{2028}b\0\r\n"), "a\ncode();\nb \n");
+        assert_eq!(escape_description(r"\u002a/ \\u \d"), r"\\u002a/ \\u \d");
+        assert_eq!(escape_description("{{% ref x %}} {{% examples %}}"), "{{ % ref x %}} {{% examples %}}");
     }
 }

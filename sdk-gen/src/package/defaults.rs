@@ -13,14 +13,14 @@ use crate::names::{Field, ObjectNames, Shape};
 /// Adds the defaults to inputs.
 pub(super) fn add(inputs: &mut Properties, fields: &ObjectNames) {
     for field in fields.properties().filter(|field| !field.sensitive) {
-        if let (Some(default), Some(property)) = (default_of(field), inputs.get_mut(&*field.pulumi)) {
+        if let (Some(default), Some(property)) = (field_default(field), inputs.get_mut(&*field.pulumi)) {
             property.default = Some(Box::new(default));
         }
     }
 }
 
 /// The default as generators take it; none where a language could not say it.
-fn default_of(field: &Field) -> Option<Json> {
+fn field_default(field: &Field) -> Option<Json> {
     let annotations = field.annotations.as_deref()?;
     let default = annotations.default.as_ref()?;
     let is_primitive = matches!(field.shape, Shape::String | Shape::Number | Shape::Bool);

@@ -29,7 +29,7 @@ impl<'s> Docs<'s> {
         let attributes = match self {
             Self::Block(block) => &block.attributes,
             Self::Attributes(attributes) => attributes,
-            Self::None => return Entry::nothing(),
+            Self::None => return Entry::empty(),
         };
         if let Some(attribute) = attributes.iter().find(|attribute| &*attribute.name == name) {
             let inside = match &attribute.ty {
@@ -45,13 +45,13 @@ impl<'s> Docs<'s> {
                 deprecation: nested.block.deprecation.as_deref(),
                 inside: Self::Block(&nested.block),
             },
-            _ => Entry::nothing(),
+            _ => Entry::empty(),
         }
     }
 }
 
 impl Entry<'_> {
-    fn nothing() -> Self {
+    fn empty() -> Self {
         Self { description: Cow::default(), deprecation: None, inside: Docs::None }
     }
 }

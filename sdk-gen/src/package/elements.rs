@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use denobridge_core::cty::{Type, Value, json};
 
 use super::spec::{ComplexTypeSpec, EnumTypeSpec, EnumValueSpec, PackageSpec, Properties, ReturnSpec, TypeSpec};
-use super::types::verbatim;
+use super::types::verbatim_type;
 use crate::case::pascal_case;
-use crate::languages::last_part;
+use crate::languages::last_segment;
 use crate::names::{ObjectNames, PackageNames, Shape};
 use crate::native;
 use crate::options::Refinements;
@@ -111,7 +111,7 @@ fn refine_collection(
             ElementType::Union(types) => {
                 // Narrowing an output breaks TypeScript programs, and a single alternative changes the type in Go.
                 let is_compatible = is_open && direction == Direction::Input && types.len() > 1;
-                let union = TypeSpec::one_of(types.iter().map(verbatim));
+                let union = TypeSpec::one_of(types.iter().map(verbatim_type));
                 if (collection.exact || is_compatible) && works_in_python(&union, direction) {
                     *element = union;
                 }
@@ -173,7 +173,7 @@ fn innermost(ty: &mut TypeSpec) -> Option<&mut TypeSpec> {
 
 /// A token such as `infra:index:UserRolesItem`. No other token starts with it, because Go prefixes the members with it.
 fn enum_token(spec: &PackageSpec, owner: &str, path: &[&str]) -> String {
-    let name = path.iter().fold(pascal_case(last_part(owner)), |parent, name| native::type_name(&parent, name));
+    let name = path.iter().fold(pascal_case(last_segment(owner)), |parent, name| native::type_name(&parent, name));
     let mut token = native::token(&spec.name, &format!("{name}Item"));
     let taken = || spec.types.keys().chain(spec.resources.keys()).chain(spec.functions.keys());
     while taken().any(|other| other.to_lowercase().starts_with(&token.to_lowercase())) {

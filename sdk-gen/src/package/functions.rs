@@ -6,23 +6,23 @@ use super::defaults;
 use super::docs::{self, Docs};
 use super::spec::{FunctionSpec, ObjectTypeSpec, Properties, PropertySpec, ReturnSpec, TypeSpec};
 use super::types::{Side, TypeWriter};
-use super::{own_properties, place_of, pulumi_names, select};
+use super::{describe_component, pulumi_names, pulumi_only_properties, select};
 use crate::error::SchemaError;
 use crate::languages;
 use crate::names::{ComponentNames, Field, ObjectNames, Returns};
 use crate::native::{ComponentKind, RESULT};
 
 /// A data source, an ephemeral resource or a list resource as a function called `name`.
-pub(super) fn of_schema(
+pub(super) fn from_schema(
     name: &str,
     names: &ComponentNames,
     schema: &Schema,
     types: &mut TypeWriter<'_>,
 ) -> Result<FunctionSpec, SchemaError> {
     let fields = &names.fields;
-    let all = types.root(name, &place_of(names), fields, Docs::Block(&schema.block), Side::Input)?;
+    let all = types.root(name, &describe_component(names), fields, Docs::Block(&schema.block), Side::Input)?;
     let mut inputs = select(fields, &all, Field::is_input);
-    inputs.extend(own_properties(names, types)?);
+    inputs.extend(pulumi_only_properties(names, types)?);
     defaults::add(&mut inputs, fields);
     let inputs = object(inputs, pulumi_names(fields, |field| field.required));
     let outputs = match &names.returns {
@@ -37,7 +37,7 @@ pub(super) fn of_schema(
             let required = pulumi_names(fields, |field| field.is_output() && (field.required || field.computed));
             Some(ReturnSpec::Object(object(properties, required)))
         }
-        returns => Some(returned(name, names, returns, types)?),
+        returns => Some(return_spec(name, names, returns, types)?),
     };
     Ok(FunctionSpec {
         description: docs::description(&schema.block.description),
@@ -49,14 +49,14 @@ pub(super) fn of_schema(
 }
 
 /// A provider's function as a function called `name`.
-pub(super) fn of_signature(
+pub(super) fn from_signature(
     name: &str,
     names: &ComponentNames,
     signature: &FunctionSignature,
     types: &mut TypeWriter<'_>,
 ) -> Result<FunctionSpec, SchemaError> {
     let fields = &names.fields;
-    let mut inputs = types.root(name, &place_of(names), fields, Docs::None, Side::Input)?;
+    let mut inputs = types.root(name, &describe_component(names), fields, Docs::None, Side::Input)?;
     for parameter in parameters(signature) {
         if let Some(property) = fields.by_terraform(&parameter.name).and_then(|field| inputs.get_mut(&*field.pulumi)) {
             property.description = docs::description(&parameter.description);
@@ -64,16 +64,16 @@ pub(super) fn of_signature(
     }
     let inputs = object(inputs, pulumi_names(fields, |field| field.required));
     Ok(FunctionSpec {
-        description: described(signature),
+        description: function_description(signature),
         inputs: Some(inputs).filter(|inputs| !inputs.properties.is_empty()),
-        multi_argument_inputs: positions(signature, fields),
-        outputs: Some(returned(name, names, &names.returns, types)?),
+        multi_argument_inputs: positional_inputs(signature, fields),
+        outputs: Some(return_spec(name, names, &names.returns, types)?),
         deprecation_message: docs::deprecation(signature.deprecation.as_deref()),
     })
 }
 
 /// See [`crate::PackageOptions::primitive_results_in_objects`]. The Invoke response already has this shape.
-pub(super) fn put_primitive_result_in_object(function: &mut FunctionSpec) {
+pub(super) fn wrap_primitive_result(function: &mut FunctionSpec) {
     let primitives = [TypeSpec::string(), TypeSpec::number(), TypeSpec::integer(), TypeSpec::boolean()];
     if let Some(ReturnSpec::Value(ty)) = &function.outputs
         && primitives.contains(ty)
@@ -100,7 +100,7 @@ fn parameters(signature: &FunctionSignature) -> impl Iterator<Item = &FunctionPa
 
 /// Lists the inputs for positional calls, with variadic arguments as a final array. The list is empty if an optional
 /// parameter precedes a required one or a name is a keyword. SDKs then take a single object.
-fn positions(signature: &FunctionSignature, fields: &ObjectNames) -> Vec<String> {
+fn positional_inputs(signature: &FunctionSignature, fields: &ObjectNames) -> Vec<String> {
     let in_order: Vec<&Field> =
         parameters(signature).filter_map(|parameter| fields.by_terraform(&parameter.name)).collect();
     let reserved = in_order.iter().any(|field| languages::is_keyword(&field.pulumi));
@@ -111,7 +111,7 @@ fn positions(signature: &FunctionSignature, fields: &ObjectNames) -> Vec<String>
 }
 
 /// The summary, followed by the description unless that only repeats it.
-fn described(signature: &FunctionSignature) -> String {
+fn function_description(signature: &FunctionSignature) -> String {
     let summary = signature.summary.trim();
     let details = docs::description(&signature.description);
     if summary.is_empty() || details.starts_with(summary) {
@@ -121,7 +121,7 @@ fn described(signature: &FunctionSignature) -> String {
     if details.is_empty() { summary } else { format!("{summary}\n\n{details}") }
 }
 
-fn returned(
+fn return_spec(
     name: &str,
     names: &ComponentNames,
     returns: &Returns,
@@ -129,7 +129,7 @@ fn returned(
 ) -> Result<ReturnSpec, SchemaError> {
     // The suffix separates result types from parameter types. List result types already have it.
     let suffix = if names.kind == ComponentKind::Function { "Result" } else { "" };
-    let (name, place) = (format!("{name}{suffix}"), format!("the result of the {}", place_of(names)));
+    let (name, place) = (format!("{name}{suffix}"), format!("the result of the {}", describe_component(names)));
     let fields = match returns {
         Returns::Fields => &names.fields,
         Returns::Object(fields) => fields,

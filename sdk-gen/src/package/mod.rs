@@ -23,7 +23,7 @@ use self::spec::{
 };
 use self::types::{Side, TypeWriter};
 use crate::error::SchemaError;
-use crate::languages::{self, Helpers};
+use crate::languages::{self, HelperClasses};
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, build_component, build_function, build_provider};
 use crate::native::{self, ComponentKind};
 use crate::options::{BasePlugin, PackageOptions, Refinements};
@@ -70,8 +70,8 @@ pub fn generate_refined(
     };
 
     let components = components(schema, options, &mut spec, &mut types)?;
-    unique_tokens(&components)?;
-    unique_classes(&components)?;
+    ensure_unique_tokens(&components)?;
+    ensure_unique_classes(&components)?;
     spec.types = types.finish();
     languages::unions::widen(&mut spec);
     languages::dotnet::rename_members(&mut spec);
@@ -82,7 +82,7 @@ pub fn generate_refined(
         spec.functions.values_mut().for_each(functions::name_object_arguments);
     }
     elements::refine(&mut spec, &names, refinements);
-    let schema = PackageSchema::of(&options.name, &spec)?;
+    let schema = PackageSchema::from_spec(&options.name, &spec)?;
     Ok(Package { schema, names: Arc::new(names) })
 }
 
@@ -109,7 +109,7 @@ fn components(
             if kind.is_resource() {
                 spec.resources.insert(token, resource_spec(&name, &names, component, types)?);
             } else {
-                spec.functions.insert(token, functions::of_schema(&name, &names, component, types)?);
+                spec.functions.insert(token, functions::from_schema(&name, &names, component, types)?);
             }
             components.push(names);
         }
@@ -119,9 +119,9 @@ fn components(
             let name = component_name(ComponentKind::Function, function, options)?;
             let token = native::token(&options.name, &name);
             let names = build_function(function, token.as_str().into(), signature)?;
-            let mut function = functions::of_signature(&name, &names, signature, types)?;
+            let mut function = functions::from_signature(&name, &names, signature, types)?;
             if options.primitive_results_in_objects {
-                functions::put_primitive_result_in_object(&mut function);
+                functions::wrap_primitive_result(&mut function);
             }
             spec.functions.insert(token, function);
             components.push(names);
@@ -218,8 +218,8 @@ fn resource_spec(
     types: &mut TypeWriter<'_>,
 ) -> Result<ResourceSpec, SchemaError> {
     let fields = &names.fields;
-    let all = types.root(name, &place_of(names), fields, Docs::Block(&schema.block), Side::Input)?;
-    let own = own_properties(names, types)?;
+    let all = types.root(name, &describe_component(names), fields, Docs::Block(&schema.block), Side::Input)?;
+    let own = pulumi_only_properties(names, types)?;
     let with_own = |keep| {
         let mut properties = select(fields, &all, keep);
         properties.extend(own.iter().map(|(name, property)| (name.clone(), property.clone())));
@@ -239,7 +239,7 @@ fn resource_spec(
 }
 
 /// Describes a component in messages.
-fn place_of(names: &ComponentNames) -> String {
+fn describe_component(names: &ComponentNames) -> String {
     format!("{} {}", names.kind, names.type_name)
 }
 
@@ -250,14 +250,14 @@ fn select(fields: &ObjectNames, all: &Properties, keep: fn(&Field) -> bool) -> P
 }
 
 /// A component's Pulumi-only inputs.
-fn own_properties(names: &ComponentNames, types: &mut TypeWriter<'_>) -> Result<Properties, SchemaError> {
-    types.root("", &place_of(names), &names.own, Docs::None, Side::Input).map(describe_own)
+fn pulumi_only_properties(names: &ComponentNames, types: &mut TypeWriter<'_>) -> Result<Properties, SchemaError> {
+    types.root("", &describe_component(names), &names.own, Docs::None, Side::Input).map(describe_pulumi_only)
 }
 
 /// Adds descriptions and exact types to Pulumi-only inputs.
-pub(crate) fn describe_own(mut own: Properties) -> Properties {
+pub(crate) fn describe_pulumi_only(mut own: Properties) -> Properties {
     for (name, property) in &mut own {
-        property.description = own_description(name);
+        property.description = pulumi_only_description(name);
         if name == native::LIMIT {
             property.ty = TypeSpec::integer();
         }
@@ -266,7 +266,7 @@ pub(crate) fn describe_own(mut own: Properties) -> Properties {
 }
 
 /// The description of a Pulumi-only input.
-fn own_description(name: &str) -> String {
+fn pulumi_only_description(name: &str) -> String {
     match name {
         native::TRIGGERS => {
             "An arbitrary value. The action runs when the resource is created and whenever this value changes."
@@ -303,8 +303,8 @@ fn component_name(kind: ComponentKind, type_name: &str, options: &PackageOptions
 }
 
 /// Checks that resource and function tokens are unique, ignoring case. [`TypeWriter`] checks type tokens separately.
-fn unique_tokens(components: &[Arc<ComponentNames>]) -> Result<(), SchemaError> {
-    let describe = |names: &ComponentNames| format!("the {}", place_of(names));
+fn ensure_unique_tokens(components: &[Arc<ComponentNames>]) -> Result<(), SchemaError> {
+    let describe = |names: &ComponentNames| format!("the {}", describe_component(names));
     let mut seen: BTreeMap<String, &ComponentNames> = BTreeMap::new();
     for names in components {
         if let Some(first) = seen.insert(names.token.to_lowercase(), names) {
@@ -316,11 +316,11 @@ fn unique_tokens(components: &[Arc<ComponentNames>]) -> Result<(), SchemaError> 
 }
 
 /// Checks that no two components generate the same SDK class.
-fn unique_classes(components: &[Arc<ComponentNames>]) -> Result<(), SchemaError> {
-    let mut helpers = Helpers::default();
+fn ensure_unique_classes(components: &[Arc<ComponentNames>]) -> Result<(), SchemaError> {
+    let mut helpers = HelperClasses::default();
     for names in components {
-        let what = format!("the {}", place_of(names));
-        helpers.take(languages::last_part(&names.token), names.kind.is_resource(), &what)?;
+        let what = format!("the {}", describe_component(names));
+        helpers.reserve(languages::last_segment(&names.token), names.kind.is_resource(), &what)?;
     }
     Ok(())
 }

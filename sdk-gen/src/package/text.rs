@@ -25,7 +25,7 @@ type Generator = dyn Fn() -> Result<String, GenerateError> + Send + Sync + RefUn
 
 impl PackageSchema {
     /// Serializes the schema of the named package.
-    pub(crate) fn of(package: &str, specification: &impl Serialize) -> Result<Self, SchemaError> {
+    pub(crate) fn from_spec(package: &str, specification: &impl Serialize) -> Result<Self, SchemaError> {
         serde_json::to_string(specification).map(Self::from_text).map_err(|error| SchemaError::json(package, &error))
     }
 

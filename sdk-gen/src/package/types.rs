@@ -29,7 +29,7 @@ pub(super) enum Side {
 
 /// The current object type or attribute in the traversal.
 #[derive(Clone)]
-struct Place<'s> {
+struct TypeLocation<'s> {
     /// The name for a type declared here.
     type_name: String,
     /// For messages.
@@ -57,13 +57,13 @@ impl<'p> TypeWriter<'p> {
         side: Side,
     ) -> Result<Properties, SchemaError> {
         // Function names start in lowercase, but type names do not.
-        let parent = Place { type_name: pascal_case(name), path: format!("{path}, "), docs, side };
+        let parent = TypeLocation { type_name: pascal_case(name), path: format!("{path}, "), docs, side };
         fields.properties().map(|field| Ok((field.pulumi.to_string(), self.property(field, &parent)?))).collect()
     }
 
-    fn property(&mut self, field: &Field, parent: &Place<'_>) -> Result<PropertySpec, SchemaError> {
+    fn property(&mut self, field: &Field, parent: &TypeLocation<'_>) -> Result<PropertySpec, SchemaError> {
         let entry = parent.docs.find(&field.terraform);
-        let place = Place {
+        let place = TypeLocation {
             type_name: native::type_name(&parent.type_name, &field.pulumi),
             path: format!("{}{}", parent.path, field.terraform),
             docs: entry.inside,
@@ -80,17 +80,17 @@ impl<'p> TypeWriter<'p> {
         })
     }
 
-    fn field_type(&mut self, field: &Field, place: &Place<'_>) -> Result<TypeSpec, SchemaError> {
+    fn field_type(&mut self, field: &Field, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
         if let Some(annotations) = &field.annotations {
             if !annotations.union_of.is_empty() {
-                return Ok(TypeSpec::one_of(annotations.union_of.iter().map(verbatim)));
+                return Ok(TypeSpec::one_of(annotations.union_of.iter().map(verbatim_type)));
             }
             let primitive = matches!(field.shape, Shape::String | Shape::Number | Shape::Bool);
             if !annotations.enum_values.is_empty() && primitive {
                 return self.enumeration(field, &annotations.enum_values, place);
             }
         }
-        if let Some(integers) = integers(&field.shape).filter(|_| field.is_whole()) {
+        if let Some(integers) = integer_type(&field.shape).filter(|_| field.is_whole()) {
             return Ok(integers);
         }
         match field.shape.element() {
@@ -99,7 +99,7 @@ impl<'p> TypeWriter<'p> {
         }
     }
 
-    fn shape_type(&mut self, shape: &Shape, place: &Place<'_>) -> Result<TypeSpec, SchemaError> {
+    fn shape_type(&mut self, shape: &Shape, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
         Ok(match shape {
             Shape::String => TypeSpec::string(),
             Shape::Number => TypeSpec::number(),
@@ -120,8 +120,8 @@ impl<'p> TypeWriter<'p> {
         })
     }
 
-    fn object(&mut self, names: &ObjectNames, place: &Place<'_>) -> Result<TypeSpec, SchemaError> {
-        let inside = Place { path: format!("{}.", place.path), ..place.clone() };
+    fn object(&mut self, names: &ObjectNames, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
+        let inside = TypeLocation { path: format!("{}.", place.path), ..place.clone() };
         let mut properties = Properties::new();
         let (mut for_inputs, mut for_outputs) = (Vec::new(), Vec::new());
         // Output-only types omit write-only fields.
@@ -151,7 +151,12 @@ impl<'p> TypeWriter<'p> {
         self.add(ComplexTypeSpec::Object(spec), place)
     }
 
-    fn enumeration(&mut self, field: &Field, values: &[Value], place: &Place<'_>) -> Result<TypeSpec, SchemaError> {
+    fn enumeration(
+        &mut self,
+        field: &Field,
+        values: &[Value],
+        place: &TypeLocation<'_>,
+    ) -> Result<TypeSpec, SchemaError> {
         let ty = if field.is_whole() { TypeSpec::integer() } else { self.shape_type(&field.shape, place)? };
         let error = |problem: String| SchemaError::InvalidEnum { attribute: place.path.clone(), problem };
         let mut specs: Vec<EnumValueSpec> = Vec::new();
@@ -177,7 +182,7 @@ impl<'p> TypeWriter<'p> {
         self.add(ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: specs }), place)
     }
 
-    fn add(&mut self, spec: ComplexTypeSpec, place: &Place<'_>) -> Result<TypeSpec, SchemaError> {
+    fn add(&mut self, spec: ComplexTypeSpec, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
         let token = native::token(self.package, &place.type_name);
         if let Some(first) = self.owners.insert(token.to_lowercase(), place.path.clone()) {
             return Err(SchemaError::TokenCollision { first, second: place.path.clone(), token });
@@ -189,26 +194,26 @@ impl<'p> TypeWriter<'p> {
 }
 
 /// The type of a number, or of a collection of numbers, if they are integers.
-fn integers(shape: &Shape) -> Option<TypeSpec> {
+fn integer_type(shape: &Shape) -> Option<TypeSpec> {
     match shape {
         Shape::Number => Some(TypeSpec::integer()),
-        Shape::List(element) | Shape::Set(element) => integers(element).map(TypeSpec::array),
-        Shape::Map(element) => integers(element).map(TypeSpec::map),
+        Shape::List(element) | Shape::Set(element) => integer_type(element).map(TypeSpec::array),
+        Shape::Map(element) => integer_type(element).map(TypeSpec::map),
         _ => None,
     }
 }
 
 /// The type of a union alternative. Unions are sent as dynamic values without name translation, so objects get no named
 /// type.
-pub(super) fn verbatim(ty: &Type) -> TypeSpec {
+pub(super) fn verbatim_type(ty: &Type) -> TypeSpec {
     match ty {
         Type::String => TypeSpec::string(),
         Type::Number => TypeSpec::number(),
         Type::Bool => TypeSpec::boolean(),
         Type::Dynamic => TypeSpec::any(),
-        Type::List(element) | Type::Set(element) => TypeSpec::array(verbatim(element)),
-        Type::Map(element) => TypeSpec::map(verbatim(element)),
+        Type::List(element) | Type::Set(element) => TypeSpec::array(verbatim_type(element)),
+        Type::Map(element) => TypeSpec::map(verbatim_type(element)),
         Type::Object(_) => TypeSpec::map(TypeSpec::any()),
-        Type::Tuple(elements) => TypeSpec::array(TypeSpec::one_of(elements.iter().map(verbatim))),
+        Type::Tuple(elements) => TypeSpec::array(TypeSpec::one_of(elements.iter().map(verbatim_type))),
     }
 }

@@ -3,7 +3,7 @@
 use denobridge_sdk_gen::unparameterized;
 use serde_json::Value;
 
-use crate::difference::differences;
+use crate::json_diff::differences;
 
 #[test]
 fn unparameterized_schema_matches_golden() {

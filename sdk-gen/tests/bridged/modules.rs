@@ -9,7 +9,7 @@ use denobridge_test_fixtures::odd_names::{self, component, options, with_modules
 use denobridge_test_fixtures::recorded;
 use serde_json::{Value, json};
 
-fn schema_of(package: &Package) -> Value {
+fn schema_json(package: &Package) -> Value {
     serde_json::from_str(package.schema.text()).expect("a valid schema")
 }
 
@@ -30,7 +30,7 @@ struct Shapes {
 }
 
 impl Shapes {
-    fn of(&mut self, value: &Value, schema: &Value, known: &mut BTreeMap<String, usize>) -> Value {
+    fn normalize(&mut self, value: &Value, schema: &Value, known: &mut BTreeMap<String, usize>) -> Value {
         let Some(fields) = value.as_object() else { return value.clone() };
         let mut shape = json!({});
         for (key, field) in fields {
@@ -38,13 +38,13 @@ impl Shapes {
                 if !known.contains_key(token) {
                     let ty = &schema["types"][token.replace("%2F", "/")];
                     assert!(ty.is_object(), "{token} is not declared");
-                    let (content, next) = (self.of(ty, schema, known).to_string(), self.numbers.len());
+                    let (content, next) = (self.normalize(ty, schema, known).to_string(), self.numbers.len());
                     known.insert(token.to_owned(), *self.numbers.entry(content).or_insert(next));
                 }
                 shape[key] = json!(known[token]);
             } else if key != "aliases" && !(key == "description" && field.is_string()) && field.get("csharp").is_none()
             {
-                shape[key] = self.of(field, schema, known);
+                shape[key] = self.normalize(field, schema, known);
             }
         }
         shape
@@ -100,7 +100,7 @@ fn resolves_unambiguous_tokens_of_both_formats() {
 
 #[test]
 fn identical_nested_types_are_shared() {
-    let schema = schema_of(&with_modules(&odd_names::services(), &options()).unwrap());
+    let schema = schema_json(&with_modules(&odd_names::services(), &options()).unwrap());
     let properties = &schema["resources"]["odd:kms/alias:Alias"]["properties"];
     assert_eq!(properties["rules"]["items"]["$ref"], properties["fallback"]["$ref"]);
     let listed = &schema["types"]["odd:kms/listAliasResultResource:listAliasResultResource"]["properties"];
@@ -111,23 +111,23 @@ fn identical_nested_types_are_shared() {
 fn resources_match_their_aliases() {
     for provider in recorded::PROVIDERS.map(recorded::schema).into_iter().chain([odd_names::provider()]) {
         let package = with_modules(&provider, &options()).unwrap();
-        let (grouped, flat) = (schema_of(&package), schema_of(&generate_bridged(&provider, &options()).unwrap()));
+        let (grouped, flat) = (schema_json(&package), schema_json(&generate_bridged(&provider, &options()).unwrap()));
         let resources = grouped["resources"].as_object().unwrap();
         assert_eq!(resources.len(), flat["resources"].as_object().unwrap().len());
         let (mut shapes, mut in_grouped, mut in_flat) = (Shapes::default(), BTreeMap::new(), BTreeMap::new());
         for (token, resource) in resources {
             let alias = resource["aliases"][0]["type"].as_str().unwrap();
-            let expected = shapes.of(&flat["resources"][alias], &flat, &mut in_flat);
-            assert_eq!(shapes.of(resource, &grouped, &mut in_grouped), expected, "{token}");
+            let expected = shapes.normalize(&flat["resources"][alias], &flat, &mut in_flat);
+            assert_eq!(shapes.normalize(resource, &grouped, &mut in_grouped), expected, "{token}");
         }
         // This verifies the references of functions.
-        shapes.of(&grouped["functions"], &grouped, &mut in_grouped);
+        shapes.normalize(&grouped["functions"], &grouped, &mut in_grouped);
     }
 }
 
 #[test]
 fn functions_preserve_calling_convention() {
-    let functions = &schema_of(&with_modules(&odd_names::services(), &options()).unwrap())["functions"];
+    let functions = &schema_json(&with_modules(&odd_names::services(), &options()).unwrap())["functions"];
     for name in ["exists", "count", "label"] {
         assert_eq!(functions[format!("odd:functions/{name}:{name}")]["outputs"], json!({"$ref": "pulumi.json#/Any"}));
     }
@@ -150,7 +150,7 @@ fn deprecation_messages_have_no_markup() {
     let block = &mut provider.resources.get_mut("odd_old_thing").unwrap().block;
     block.deprecation = Some("Use `odd_new_thing` and its `display_name`.".into());
     block.attributes[0].deprecation = block.deprecation.clone();
-    let schema = schema_of(&generate_bridged(&provider, &options()).unwrap());
+    let schema = schema_json(&generate_bridged(&provider, &options()).unwrap());
     let resource = &schema["resources"]["odd:index/oldThing:OldThing"];
     for deprecated in [resource, &resource["inputProperties"]["value"]] {
         assert_eq!(deprecated["deprecationMessage"], "Use `odd.NewThing` and its `displayName`.");

@@ -37,7 +37,7 @@ fn signature(parameters: Vec<FunctionParameter>, returns: Type) -> FunctionSigna
 }
 
 /// A provider called `acme` with one component of every kind.
-fn every_kind() -> ProviderSchema {
+fn all_kinds_schema() -> ProviderSchema {
     let mut provider = acme(
         vec![
             computed("id", Type::String),
@@ -106,10 +106,10 @@ fn functions() -> std::collections::BTreeMap<Arc<str>, FunctionSignature> {
 }
 
 fn package() -> Package {
-    generate(&every_kind(), &acme_options()).unwrap()
+    generate(&all_kinds_schema(), &acme_options()).unwrap()
 }
 
-fn refusal(schema: &ProviderSchema) -> String {
+fn generate_error(schema: &ProviderSchema) -> String {
     generate(schema, &acme_options()).unwrap_err().to_string()
 }
 
@@ -162,9 +162,9 @@ fn uses_positional_arguments_when_supported() {
 
 #[test]
 fn rejects_data_source_and_function_collision() {
-    let mut provider = every_kind();
+    let mut provider = all_kinds_schema();
     provider.functions.insert("get_zone".into(), signature(vec![], Type::String));
-    insta::assert_snapshot!(refusal(&provider), @r#"
+    insta::assert_snapshot!(generate_error(&provider), @r#"
     the data source acme_zone and the function get_zone both map to the Pulumi token "acme:index:getZone"
     hint: rename one of them
     "#);
@@ -172,9 +172,9 @@ fn rejects_data_source_and_function_collision() {
 
 #[test]
 fn rejects_action_and_resource_collision() {
-    let mut provider = every_kind();
+    let mut provider = all_kinds_schema();
     provider.resources.insert("acme_restart_action".into(), schema(vec![], vec![]));
-    insta::assert_snapshot!(refusal(&provider), @r#"
+    insta::assert_snapshot!(generate_error(&provider), @r#"
     the resource acme_restart_action and the action acme_restart both map to the Pulumi token "acme:index:RestartAction"
     hint: rename one of them
     "#);
@@ -182,10 +182,10 @@ fn rejects_action_and_resource_collision() {
 
 #[test]
 fn rejects_duplicate_parameter_names() {
-    let mut provider = every_kind();
+    let mut provider = all_kinds_schema();
     let twice = signature(vec![parameter("a_b", Type::String), parameter("ab", Type::String)], Type::String);
     provider.functions.insert("twice".into(), twice);
-    insta::assert_snapshot!(refusal(&provider), @r#"
+    insta::assert_snapshot!(generate_error(&provider), @r#"
     function twice: "a_b" and "ab" both map to the name "ab" in Pulumi programs
     hint: rename one of them
     "#);

@@ -12,8 +12,8 @@ use crate::support::{acme, acme_options, optional, schema};
 use denobridge_test_fixtures::golden;
 
 fn golden_packages() -> Vec<Package> {
-    let named = golden::WORDS.into_iter().filter(|word| *word != "pulumi").map(golden::named);
-    named.chain([golden::reserved_words(), golden::values()]).map(|package| package.unwrap()).collect()
+    let named = golden::RESERVED_WORDS.into_iter().filter(|word| *word != "pulumi").map(golden::package_named);
+    named.chain([golden::reserved_words(), golden::all_features()]).map(|package| package.unwrap()).collect()
 }
 
 /// The classes that SDKs for .NET have: what each is called, what other members it has, and its properties.
@@ -220,9 +220,9 @@ fn rejects_helper_class_collisions() {
 
 #[test]
 fn overrides_reserved_package_names() {
-    let language = |name| golden::named(name).unwrap().schema.to_value()["language"].clone();
+    let language = |name| golden::package_named(name).unwrap().schema.to_value()["language"].clone();
     assert_eq!(language("urn")["csharp"]["namespaces"]["urn"], "UrnPackage");
     assert_eq!(language("import")["go"]["importBasePath"], "example.com/pulumi-import/sdk/go/importpackage");
     assert_eq!(language("self")["csharp"].get("namespaces"), None);
-    insta::assert_snapshot!(golden::named("pulumi").unwrap_err(), @r#"invalid Pulumi package name "pulumi": the name is reserved"#);
+    insta::assert_snapshot!(golden::package_named("pulumi").unwrap_err(), @r#"invalid Pulumi package name "pulumi": the name is reserved"#);
 }

@@ -9,11 +9,13 @@ use denobridge_sdk_gen::{
 };
 use proptest::prelude::*;
 
-use crate::support::{acme, acme_options, block, computed, optional, required, schema, scripted, scripted_options};
+use crate::support::{
+    acme, acme_options, block, computed, generic_options, generic_schema, optional, required, schema,
+};
 
 const THING: &str = "acme:index:Thing";
 
-fn thing(thing: Schema) -> (Arc<ObjectNames>, ResourceId) {
+fn resource_names(thing: Schema) -> (Arc<ObjectNames>, ResourceId) {
     let mut provider = acme(vec![], vec![]);
     provider.resources.insert("acme_thing".into(), thing);
     let names = generate(&provider, &acme_options()).unwrap().names;
@@ -21,13 +23,13 @@ fn thing(thing: Schema) -> (Arc<ObjectNames>, ResourceId) {
     (Arc::clone(&component.fields), component.id)
 }
 
-fn scripted_names() -> Arc<PackageNames> {
-    generate(&scripted(), &scripted_options()).unwrap().names
+fn generic_names() -> Arc<PackageNames> {
+    generate(&generic_schema(), &generic_options()).unwrap().names
 }
 
 #[test]
 fn maps_generic_resource_names() {
-    let names = scripted_names();
+    let names = generic_names();
     let script = names.resource("denobridge:index:Script").unwrap();
     assert_eq!(&*script.type_name, "denobridge_resource");
     assert_eq!(script.id, ResourceId::Computed);
@@ -54,14 +56,14 @@ fn maps_generic_resource_names() {
     assert!(script.fields.by_terraform("id").unwrap().is_id);
     let write_only = script.fields.by_script("writeOnlyProps").unwrap();
     assert!(write_only.is_input() && !write_only.is_output() && write_only.sensitive);
-    assert_eq!(script.fields.object_type(), scripted().resources["denobridge_resource"].implied_type());
+    assert_eq!(script.fields.object_type(), generic_schema().resources["denobridge_resource"].implied_type());
     assert_eq!(&*names.provider.by_pulumi("denoBinaryPath").unwrap().terraform, "deno_binary_path");
 }
 
 #[test]
 fn detects_resource_id_source() {
     let id = |attribute: Attribute| {
-        let (fields, id) = thing(schema(vec![attribute], vec![]));
+        let (fields, id) = resource_names(schema(vec![attribute], vec![]));
         let field = fields.by_terraform("id").unwrap();
         (id, field.pulumi.to_string(), field.is_id)
     };
@@ -72,7 +74,7 @@ fn detects_resource_id_source() {
     assert_eq!(id(computed("id", Type::Number)), (ResourceId::Absent, "idValue".to_owned(), false));
     let secret = Attribute { sensitive: true, ..computed("id", Type::String) };
     assert_eq!(id(secret), (ResourceId::Absent, "idValue".to_owned(), false));
-    assert_eq!(thing(schema(vec![], vec![])).1, ResourceId::Absent);
+    assert_eq!(resource_names(schema(vec![], vec![])).1, ResourceId::Absent);
 }
 
 #[test]
@@ -100,7 +102,7 @@ fn maps_all_block_nesting_modes() {
     let nestings = [Nesting::Single, Nesting::Group, Nesting::List, Nesting::Set, Nesting::Map];
     for nesting in nestings {
         let attributes = vec![optional("some_name", Type::String), optional("any_thing", Type::Dynamic)];
-        let (fields, _) = thing(schema(vec![], vec![block("my_block", nesting, attributes)]));
+        let (fields, _) = resource_names(schema(vec![], vec![block("my_block", nesting, attributes)]));
         let field = fields.by_pulumi("myBlock").unwrap();
         assert_eq!(field.source, Source::Block(nesting));
         let content = match (&field.shape, nesting) {
@@ -120,7 +122,7 @@ fn maps_all_block_nesting_modes() {
     }
 }
 
-fn nested() -> Arc<ObjectNames> {
+fn nested_names() -> Arc<ObjectNames> {
     let port = Type::object([("port_number", Type::Number)]);
     let rule = block(
         "my_rule",
@@ -132,11 +134,11 @@ fn nested() -> Arc<ObjectNames> {
             optional("two_things", Type::tuple([Type::String, Type::object([("in_side", Type::Bool)])])),
         ],
     );
-    thing(schema(vec![computed("id", Type::String)], vec![rule])).0
+    resource_names(schema(vec![computed("id", Type::String)], vec![rule])).0
 }
 
 /// Each path in both notations.
-fn pairs() -> Vec<(Path, &'static str)> {
+fn path_pairs() -> Vec<(Path, &'static str)> {
     let rule = || Path::root().attribute("my_rule").index(0);
     vec![
         (Path::root(), ""),
@@ -154,8 +156,8 @@ fn pairs() -> Vec<(Path, &'static str)> {
 
 #[test]
 fn translates_paths_in_both_directions() {
-    let names = nested();
-    for (terraform, pulumi) in pairs() {
+    let names = nested_names();
+    for (terraform, pulumi) in path_pairs() {
         let translated = names.to_pulumi(&terraform);
         assert_eq!(translated.to_string(), pulumi);
         let parsed: PropertyPath = pulumi.parse().unwrap();
@@ -166,7 +168,7 @@ fn translates_paths_in_both_directions() {
 
 #[test]
 fn truncates_untranslatable_terraform_paths() {
-    let names = nested();
+    let names = nested_names();
     let rule = Path::root().attribute("my_rule").index(0);
     let element = rule.clone().attribute("all_ports").then(PathStep::Element(Box::new(Value::bool(true))));
     assert_eq!(names.to_pulumi(&element.attribute("port_number")).to_string(), "myRule[0].allPorts");
@@ -180,7 +182,7 @@ fn truncates_untranslatable_terraform_paths() {
 
 #[test]
 fn rejects_unresolvable_pulumi_paths() {
-    let names = nested();
+    let names = nested_names();
     let refusal = |path: &str| names.to_terraform(&path.parse().unwrap()).unwrap_err().to_string();
     insta::assert_snapshot!(refusal("my_rule"), @r#"unknown property "my_rule" at the top level"#);
     insta::assert_snapshot!(refusal("myRule[0].ports"), @r#"unknown property "ports" at `myRule[0]`"#);

@@ -7,7 +7,7 @@ use denobridge_core::schema::{Annotations, Attribute, Block, Description, Functi
 use denobridge_sdk_gen::{ComponentKind, PackageOptions, SchemaError, generate};
 use serde_json::json;
 
-use crate::support::{acme, acme_options, block, computed, optional, required, scripted, scripted_options};
+use crate::support::{acme, acme_options, block, computed, generic_options, generic_schema, optional, required};
 
 fn annotated(attribute: Attribute, annotations: Annotations) -> Attribute {
     Attribute { annotations: Some(Arc::new(annotations)), ..attribute }
@@ -19,14 +19,14 @@ fn pretty(schema: &serde_json::Value) -> String {
 
 #[test]
 fn generates_generic_provider_schema() {
-    let package = generate(&scripted(), &scripted_options()).unwrap();
+    let package = generate(&generic_schema(), &generic_options()).unwrap();
     insta::assert_snapshot!(pretty(&package.schema.to_value()));
 }
 
 #[test]
 fn generation_is_deterministic() {
-    let first = generate(&scripted(), &scripted_options()).unwrap().schema;
-    assert_eq!(first, generate(&scripted(), &scripted_options()).unwrap().schema);
+    let first = generate(&generic_schema(), &generic_options()).unwrap().schema;
+    assert_eq!(first, generate(&generic_schema(), &generic_options()).unwrap().schema);
 }
 
 #[test]
@@ -191,9 +191,9 @@ fn rejects_mismatched_enum_values() {
 #[test]
 fn rejects_invalid_options() {
     let refused = |change: fn(&mut denobridge_sdk_gen::PackageOptions)| {
-        let mut options = scripted_options();
+        let mut options = generic_options();
         change(&mut options);
-        generate(&scripted(), &options).unwrap_err()
+        generate(&generic_schema(), &options).unwrap_err()
     };
     let error = refused(|options| options.name = "pulumi".to_owned());
     assert!(matches!(error, SchemaError::InvalidPackageName { .. }), "{error}");
@@ -207,9 +207,9 @@ fn rejects_invalid_options() {
 
 #[test]
 fn omits_excluded_kinds() {
-    let mut options = scripted_options();
+    let mut options = generic_options();
     options.without = [ComponentKind::Resource].into();
-    let package = generate(&scripted(), &options).unwrap();
+    let package = generate(&generic_schema(), &options).unwrap();
     assert_eq!(package.schema.to_value()["resources"], serde_json::Value::Null);
     assert_eq!(package.names.components().len(), 0);
 }

@@ -36,7 +36,7 @@ pub fn acme_options() -> PackageOptions {
 }
 
 /// The schema of the provider that runs scripts.
-pub fn scripted() -> ProviderSchema {
+pub fn generic_schema() -> ProviderSchema {
     let described = |attribute: Attribute, text: &str| Attribute { description: Description::from(text), ..attribute };
     let permissions = Attribute {
         optional: true,
@@ -80,7 +80,7 @@ pub fn scripted() -> ProviderSchema {
     }
 }
 
-pub fn scripted_options() -> PackageOptions {
+pub fn generic_options() -> PackageOptions {
     let name = |kind, terraform: &str, pulumi: &str| ((kind, terraform.to_owned()), pulumi.to_owned());
     PackageOptions {
         name: "denobridge".to_owned(),

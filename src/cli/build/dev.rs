@@ -12,10 +12,10 @@ use denobridge_release::writing;
 use super::mirror::{Address, installable_version, reject_conflicts};
 use super::{BuildError, Console, PackageArguments, open, schema};
 use crate::cli::placement::{place, provider_path};
-use crate::cli::tell;
+use crate::cli::print_outcome;
+use crate::script_package::folder::SkippedFiles;
+use crate::script_package::{Collector, CollectorOptions, LivePackage, told_permissions};
 use crate::sidecar::Sidecar;
-use crate::typed::folder::Skipped;
-use crate::typed::{Collector, CollectorOptions, LivePackage, told_permissions};
 
 const DEFAULT_MIRROR: &str = "terraform.d/plugins";
 
@@ -31,7 +31,7 @@ pub struct Arguments {
 
 /// Installs the provider and prints the next steps.
 pub async fn run(arguments: Arguments) -> ExitCode {
-    tell(install(&arguments).await)
+    print_outcome(install(&arguments).await)
 }
 
 /// Installs the package at `path` into the default mirror of the project in `folder`.
@@ -70,7 +70,7 @@ async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, Bu
         let sidecar = provider.with_file_name(Sidecar::file_name(name));
         live.sidecar().and_then(|content| std::fs::write(&sidecar, content)).map_err(writing(&sidecar))?;
     }
-    live.update_snapshot(&opened.package, &Skipped::new());
+    live.update_snapshot(&opened.package, &SkippedFiles::new());
 
     let permissions = told_permissions(&opened.package).map(|text| format!("\n{text}\n")).unwrap_or_default();
     Ok(format!(

@@ -45,12 +45,12 @@ pub(super) struct Module {
 #[derive(Deserialize)]
 struct Dependency {
     specifier: String,
-    code: Option<Resolved>,
-    r#type: Option<Resolved>,
+    code: Option<ResolvedSpecifier>,
+    r#type: Option<ResolvedSpecifier>,
 }
 
 #[derive(Deserialize)]
-struct Resolved {
+struct ResolvedSpecifier {
     /// Missing if the import cannot be resolved.
     specifier: Option<String>,
 }
@@ -162,7 +162,7 @@ mod tests {
     use denobridge_test_support as testing;
 
     /// A folder with files in it, and a Deno whose starts are counted.
-    fn bench(files: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {
+    fn setup_project(files: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {
         let place = tempfile::tempdir().unwrap();
         let deno = place.path().join("counted-deno");
         let starts = place.path().join("starts");
@@ -178,14 +178,14 @@ mod tests {
     }
 
     /// What two scripts of the package `infra` load.
-    async fn modules_of(place: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, BuildError> {
+    async fn loaded_modules(place: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, BuildError> {
         let scripts = scripts.map(|script| place.join(script));
         Ok(Graph::resolve(command(deno, "info", &place.join("infra")), &scripts).await?.files().collect())
     }
 
     #[tokio::test]
     async fn runs_deno_once_for_all_scripts() {
-        let (place, deno) = bench(&[
+        let (place, deno) = setup_project(&[
             ("infra/deno.json", r#"{"imports": {"shared/": "../shared/"}}"#),
             ("infra/one.ts", "import 'shared/both.ts';"),
             ("infra/deep er/two.ts", "import 'shared/both.ts'; import '../own.ts';"),
@@ -195,7 +195,7 @@ mod tests {
             ("shared/unused.ts", ""),
         ]);
         let place = place.path().canonicalize().unwrap();
-        let files = modules_of(&place, &deno, ["infra/one.ts", "infra/deep er/two.ts"]).await.unwrap();
+        let files = loaded_modules(&place, &deno, ["infra/one.ts", "infra/deep er/two.ts"]).await.unwrap();
         let names: Vec<_> = files.iter().map(|file| file.strip_prefix(&place).unwrap().to_str().unwrap()).collect();
         let expected = ["infra/deep er/two.ts", "infra/one.ts", "infra/own.ts", "shared/both.ts", "shared/more.ts"];
         assert_eq!(names, expected);
@@ -204,7 +204,7 @@ mod tests {
 
     #[tokio::test]
     async fn missing_module_error_names_script() {
-        let (place, deno) = bench(&[
+        let (place, deno) = setup_project(&[
             ("infra/good.ts", "import './shared.ts';"),
             ("infra/bad.ts", "import './shared.ts'; import './between.ts';"),
             ("infra/shared.ts", "import './between_not.ts';"),
@@ -212,7 +212,7 @@ mod tests {
             ("infra/between.ts", "await import('./gone.ts');"),
         ]);
         let place = place.path().canonicalize().unwrap();
-        let error = modules_of(&place, &deno, ["infra/good.ts", "infra/bad.ts"]).await.unwrap_err().to_string();
+        let error = loaded_modules(&place, &deno, ["infra/good.ts", "infra/bad.ts"]).await.unwrap_err().to_string();
         assert!(error.contains("gone.ts, imported by ") && error.contains("bad.ts: "), "{error}");
     }
 }

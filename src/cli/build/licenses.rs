@@ -13,7 +13,7 @@ use reqwest::Url;
 use serde_json::Value as Json;
 
 use super::lock::{self, Lock};
-use super::staging::{Staging, copy, reading, slashed};
+use super::staging::{Staging, copy, read_error, to_slash_path};
 use super::standalone::NpmPackage;
 use super::{BuildError, failed_to};
 
@@ -27,7 +27,7 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) fn add_own(staging: &Staging, folder: &Path) -> Result<(), BuildError> {
     staging.write("licenses/denobridge/LICENSE-APACHE", include_str!("../../../LICENSE-APACHE"))?;
     staging.write("licenses/denobridge/LICENSE-MIT", include_str!("../../../LICENSE-MIT"))?;
-    for entry in fs::read_dir(folder).map_err(reading(folder))?.flatten() {
+    for entry in fs::read_dir(folder).map_err(read_error(folder))?.flatten() {
         if is_license(&entry.file_name().to_string_lossy()) && entry.path().is_file() {
             copy(&entry.path(), &staging.root.join("licenses/package").join(entry.file_name()))?;
         }
@@ -61,7 +61,7 @@ pub(super) fn index(common: &str, packages: &[NpmPackage]) -> String {
     let line = |NpmPackage { folder, manifest }: &NpmPackage| {
         let field = |name: &str| manifest[name].as_str().unwrap_or_default();
         let (name, version, license) = (field("name"), field("version"), declared_license(manifest));
-        format!("npm:{name}@{version}: {license}; {BUNDLED_CACHE}/{}\n", slashed(folder))
+        format!("npm:{name}@{version}: {license}; {BUNDLED_CACHE}/{}\n", to_slash_path(folder))
     };
     [common.to_owned()].into_iter().chain(packages.iter().map(line)).collect()
 }

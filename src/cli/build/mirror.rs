@@ -10,7 +10,7 @@ use semver::Version;
 use super::BuildError;
 use crate::cli::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 use crate::identity::{LOCAL_HOST, LOCAL_NAMESPACE};
-use crate::typed::Release;
+use crate::script_package::Release;
 
 /// A provider's source address, as a configuration spells it.
 pub(super) struct Address {

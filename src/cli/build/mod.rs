@@ -31,16 +31,16 @@ use denobridge_deno::FindError;
 use denobridge_framework::documentation::{self, Documentation};
 use denobridge_process::files::without_dots;
 use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty};
-use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
-use denobridge_scripts::typed::schema_warnings;
+use denobridge_scripts::generic::{Runtime, ScriptedOptions};
+use denobridge_scripts::package::schema_warnings;
 use thiserror::Error;
 
 use self::mirror::{Address, copy_archives, installable_version, previous_release, reject_conflicts};
 use self::staging::Staging;
 use self::standalone::Bundle;
-use super::tell;
-use crate::typed::folder::{self, FolderError, Opened, Wishes};
-use crate::typed::{self, CollectError, Collector, CollectorOptions, Release, TypedError};
+use super::print_outcome;
+use crate::script_package::folder::{self, FolderError, LoadOptions, LoadedPackage};
+use crate::script_package::{self, CollectError, Collector, CollectorOptions, Release, TypedError};
 
 /// Arguments shared by `denobridge build` and `denobridge dev`.
 #[derive(Debug, Args)]
@@ -137,7 +137,7 @@ fn failed_to<E: ToString>(task: impl Into<String>) -> impl FnOnce(E) -> BuildErr
 
 /// Builds the release and lists the generated files.
 pub async fn run(arguments: Arguments) -> ExitCode {
-    tell(build_or_clean_up(&arguments).await)
+    print_outcome(build_or_clean_up(&arguments).await)
 }
 
 /// Removes the partial output of a failed build, which could be published by mistake and would block the next build.
@@ -174,7 +174,7 @@ async fn build(arguments: &Arguments) -> Result<String, BuildError> {
         None
     };
     staging.freeze()?;
-    verify::scripts_load(&staging, options).await?;
+    verify::ensure_scripts_load(&staging, options).await?;
 
     let mut release = Release::new(address.qualified(), opened.manifest.clone(), staging.package.clone());
     release.download_url.clone_from(&arguments.download_url);
@@ -190,7 +190,7 @@ async fn build(arguments: &Arguments) -> Result<String, BuildError> {
     let terraform =
         packager.terraform_with(&arguments.out.join("terraform"), arguments.sign.as_deref(), &platform_files)?;
     let mut made = terraform.clone();
-    let pages = Documentation::new(typed::type_prefix(&opened.package)?, Arc::clone(&schema)).generate().pages;
+    let pages = Documentation::new(script_package::type_prefix(&opened.package)?, Arc::clone(&schema)).generate().pages;
     documentation::write(&arguments.out, &pages)?;
     if arguments.pulumi {
         let package = release.pulumi_package(&schema).map_err(BuildError::Pulumi)?;
@@ -213,7 +213,7 @@ fn targets(arguments: &Arguments) -> Result<Vec<Target>, BuildError> {
     Ok(vec![Target::for_this_platform(std::env::current_exe().map_err(BuildError::CurrentExe)?)])
 }
 
-async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -> Result<Opened, BuildError> {
+async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -> Result<LoadedPackage, BuildError> {
     let wrong = |option: &'static str, given: &str, problem: String| BuildError::Argument {
         option,
         given: given.to_owned(),
@@ -222,7 +222,7 @@ async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -
     for entry in &arguments.allow {
         folder::check_permission(entry).map_err(|problem| wrong("allow", entry, problem))?;
     }
-    let wishes = Wishes { allow: arguments.allow.clone(), ..Wishes::default() };
+    let wishes = LoadOptions { allow: arguments.allow.clone(), ..LoadOptions::default() };
     let mut opened = folder::open(call, &arguments.path, &wishes, &collector).await?;
     for warning in schema_warnings(&opened.package) {
         eprintln!("warning: {warning}");
@@ -238,16 +238,16 @@ async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -
 }
 
 /// The Terraform schema, from which the documentation and the Pulumi package are generated.
-async fn schema(call: &Call, opened: &Opened) -> Result<Arc<ProviderSchema>, BuildError> {
+async fn schema(call: &Call, opened: &LoadedPackage) -> Result<Arc<ProviderSchema>, BuildError> {
     let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
-    let provider = typed::provider(&opened.package, options)?;
+    let provider = script_package::provider(&opened.package, options)?;
     schema_of(call, &*provider).await.map_err(BuildError::Schema)
 }
 
-fn report(opened: &Opened, made: &[PathBuf], arguments: &Arguments) -> String {
+fn report(opened: &LoadedPackage, made: &[PathBuf], arguments: &Arguments) -> String {
     let mut lines: Vec<String> = made.iter().map(|file| file.display().to_string()).collect();
     lines.push(arguments.out.join("docs").display().to_string());
-    if let Some(permissions) = typed::told_permissions(&opened.package) {
+    if let Some(permissions) = script_package::told_permissions(&opened.package) {
         lines.push(permissions);
     }
     if arguments.sign.is_none() {

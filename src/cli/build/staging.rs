@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::{Imports, Project, Relocation};
 use denobridge_deno::library;
-use denobridge_deno::release::{BUNDLED_DENO, CONFIG, DESCRIPTOR, Descriptor, LOCK, files_in, private_folder};
+use denobridge_deno::release::{BUNDLED_DENO, CONFIG, DESCRIPTOR, Descriptor, LOCK, create_private_folder, list_files};
 use denobridge_process::files::{without_dots, write_if_changed};
 use denobridge_release::{Content, Entry, writing};
 use tempfile::TempDir;
@@ -18,7 +18,7 @@ use tokio::process::Command;
 use super::graph::{Graph, command, entry_point, output};
 use super::lock::Lock;
 use super::{BuildError, failed_to, licenses};
-use crate::typed::{Release, ScriptPackage};
+use crate::script_package::{Release, ScriptPackage};
 
 /// The file that selects npm registries. The project's own may hold tokens, so it is used but never packaged.
 pub(super) const NPMRC: &str = ".npmrc";
@@ -39,7 +39,7 @@ impl Staging {
     /// Stages the package in `folder`.
     pub async fn create(package: &ScriptPackage, folder: &Path, deno: &Path) -> Result<Self, BuildError> {
         let folder = &without_dots(folder);
-        let temporary = private_folder().map_err(failed_to("create a temporary folder"))?;
+        let temporary = create_private_folder().map_err(failed_to("create a temporary folder"))?;
         let root = without_dots(&temporary.path().join(Release::folder_name(&package.name)));
         let mut staging = Self { package: package.clone(), root, deno: deno.to_owned(), temporary };
         // The sidecar file marks the folder as a release. Its content is not needed until the archives are written.
@@ -65,7 +65,7 @@ impl Staging {
         let mut groups: BTreeMap<_, Vec<PathBuf>> = BTreeMap::new();
         for script in &self.package.scripts {
             let path = without_dots(Path::new(&script.location));
-            let imports = Imports::of_script(&ConfigurationFile::Discovered, &Location::File(path.clone()));
+            let imports = Imports::for_script(&ConfigurationFile::Discovered, &Location::File(path.clone()));
             let own_folder = imports.project().folder.clone().filter(|own| own.starts_with(folder));
             groups
                 .entry((own_folder.unwrap_or_else(|| folder.to_owned()), imports.needs_npm_cache()))
@@ -96,7 +96,7 @@ impl Staging {
         }
         for script in &mut self.package.scripts {
             let path = relocated(&without_dots(Path::new(&script.location)))?;
-            script.location = slashed(path.strip_prefix(&self.root).unwrap_or(&path));
+            script.location = to_slash_path(path.strip_prefix(&self.root).unwrap_or(&path));
         }
         self.package.config_file = Some(CONFIG.to_owned());
         Ok(())
@@ -143,7 +143,7 @@ impl Staging {
     pub fn freeze(&self) -> Result<(), BuildError> {
         let path = self.root.join(CONFIG);
         let config = fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?));
-        let mut config: serde_json::Value = config.map_err(reading(&path))?;
+        let mut config: serde_json::Value = config.map_err(read_error(&path))?;
         config["lock"] = serde_json::json!({ "frozen": true });
         write(&path, format!("{config:#}\n"))
     }
@@ -176,7 +176,11 @@ impl Staging {
 
     /// The archive entry for a path in the release folder.
     pub fn entry(&self, path: &Path, content: Content, is_program: bool) -> Entry {
-        Entry { name: format!("{}/{}", Release::folder_name(&self.package.name), slashed(path)), content, is_program }
+        Entry {
+            name: format!("{}/{}", Release::folder_name(&self.package.name), to_slash_path(path)),
+            content,
+            is_program,
+        }
     }
 }
 
@@ -196,17 +200,17 @@ fn outside_package(file: &Path) -> BuildError {
 }
 
 fn read_lock(path: &Path) -> Result<Lock, BuildError> {
-    Lock::read(path).map_err(reading(path))
+    Lock::read(path).map_err(read_error(path))
 }
 
 /// Converts an error from reading `path`.
-pub(super) fn reading(path: &Path) -> impl FnOnce(std::io::Error) -> BuildError {
+pub(super) fn read_error(path: &Path) -> impl FnOnce(std::io::Error) -> BuildError {
     failed_to(format!("read {}", path.display()))
 }
 
 /// The files in `folder` and its subfolders, as relative paths.
 pub(super) fn list(folder: &Path) -> Result<Vec<PathBuf>, BuildError> {
-    files_in(folder).map_err(reading(folder))
+    list_files(folder).map_err(read_error(folder))
 }
 
 /// Writes a file and creates its folder.
@@ -215,10 +219,10 @@ pub(super) fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), BuildE
 }
 
 pub(super) fn copy(from: &Path, to: &Path) -> Result<(), BuildError> {
-    write(to, fs::read(from).map_err(reading(from))?)
+    write(to, fs::read(from).map_err(read_error(from))?)
 }
 
 /// A relative path with `/` separators.
-pub(super) fn slashed(path: &Path) -> String {
+pub(super) fn to_slash_path(path: &Path) -> String {
     path.iter().map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/")
 }

@@ -7,10 +7,10 @@ use denobridge_deno::release::{CONFIG, ReleaseFolder};
 
 use super::BuildError;
 use super::staging::Staging;
-use crate::typed::{Collector, CollectorOptions, Outcome};
+use crate::script_package::{Collector, CollectorOptions, Outcome};
 
 /// Fails unless every staged script loads and declares a schema.
-pub(super) async fn scripts_load(staging: &Staging, options: CollectorOptions) -> Result<(), BuildError> {
+pub(super) async fn ensure_scripts_load(staging: &Staging, options: CollectorOptions) -> Result<(), BuildError> {
     let bundled = ReleaseFolder::containing(&staging.root).and_then(|release| release.bundled_deno());
     let deno = bundled.map_or_else(|| staging.deno.clone(), |(program, _)| program);
     let collector = Collector::new(CollectorOptions { deno: deno.into(), cache: None, ..options });

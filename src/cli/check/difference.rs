@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Path, PathStep, Type, Value, ValueKind};
 use denobridge_core::planning::same_value;
-use denobridge_scripts::typed::equal_under;
+use denobridge_scripts::package::equal_under;
 
 /// The `x-equality` values that compare whole values, most specific first.
 const EQUALITIES: [&str; 4] = ["empty-is-absent", "timestamp", "json", "case-insensitive"];
@@ -111,7 +111,7 @@ mod tests {
     use serde_json::{Value as Json, json};
 
     use super::*;
-    use crate::cli::local::{input, show};
+    use crate::cli::local::{display, input};
 
     fn causes(planned: &Json, actual: &Json) -> Vec<(String, Cause)> {
         let object = |json| input::value(&json!({ "a": json })).unwrap();
@@ -145,6 +145,6 @@ mod tests {
         let [found] = differences(&secret("A"), &secret("a")).try_into().unwrap();
         assert_eq!(found.cause, Cause::Equality("case-insensitive"));
         assert_eq!(found.path, Path::root().key("*").index(0));
-        assert_eq!([show::value(&found.planned), show::value(&found.actual)], ["(sensitive)"; 2]);
+        assert_eq!([display::value(&found.planned), display::value(&found.actual)], ["(sensitive)"; 2]);
     }
 }

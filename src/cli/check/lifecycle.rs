@@ -33,10 +33,10 @@ impl<'a, 'p> Lifecycle<'a, 'p> {
         for config in configurations {
             let plan = self.plan(config, self.state.clone().as_ref()).await?;
             if let Some(previous) = previous.replace(config) {
-                self.reporter.replacement(&plan, previous, config);
+                self.reporter.explain_replacement(&plan, previous, config);
             }
             self.apply(&plan, config).await?;
-            self.settle(&plan, config).await?;
+            self.expect_stable(&plan, config).await?;
             has_updated |= plan.action == Action::Update;
         }
         if !has_updated {
@@ -49,31 +49,31 @@ impl<'a, 'p> Lifecycle<'a, 'p> {
         Some(())
     }
 
-    fn unless_interrupted(&self) -> Option<()> {
+    fn check_interrupted(&self) -> Option<()> {
         (!self.stop.is_cancelled()).then_some(())
     }
 
     async fn plan(&mut self, config: &Value, prior: Option<&ResourceState>) -> Option<Plan> {
-        self.unless_interrupted()?;
+        self.check_interrupted()?;
         let step = self.resource.plan(config, prior).await;
         self.reporter.succeeded("plan", &step.report).then_some(step.value)?
     }
 
     async fn apply(&mut self, plan: &Plan, config: &Value) -> Option<()> {
-        self.unless_interrupted()?;
+        self.check_interrupted()?;
         let step = self.resource.apply(plan, config).await;
         let before = std::mem::replace(&mut self.state, step.value);
         self.replaced.extend(before.filter(|before| self.state.as_ref().map(id) != Some(id(before))));
         if !self.reporter.succeeded(&plan.action.to_string(), &step.report) {
-            self.reporter.apply_failed(plan, self.state.as_ref());
+            self.reporter.report_apply_failure(plan, self.state.as_ref());
             return None;
         }
-        self.reporter.applied(plan, self.state.as_ref()?);
+        self.reporter.report_applied(plan, self.state.as_ref()?);
         Some(())
     }
 
     /// Expects an empty plan both without a refresh (Pulumi's default) and after one (Terraform's).
-    async fn settle(&mut self, applied: &Plan, config: &Value) -> Option<()> {
+    async fn expect_stable(&mut self, applied: &Plan, config: &Value) -> Option<()> {
         let state = self.state.clone()?;
         let plan = self.plan(config, Some(&state)).await?;
         self.reporter.expect_empty(&plan, Stage::Apply);
@@ -96,7 +96,7 @@ impl<'a, 'p> Lifecycle<'a, 'p> {
     }
 
     async fn import(&mut self, config: &Value) -> Option<()> {
-        self.unless_interrupted()?;
+        self.check_interrupted()?;
         let step = self.resource.import(id(self.state.as_ref()?)).await;
         if !self.reporter.succeeded("import", &step.report) {
             self.reporter

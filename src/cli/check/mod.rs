@@ -15,7 +15,7 @@ use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use denobridge_scripts::scripted::Runtime;
+use denobridge_scripts::generic::Runtime;
 use serde_json::json;
 
 use super::local::findings::Findings;
@@ -38,7 +38,7 @@ const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
 /// Runs the command. Exits with 1 if there is any finding.
 pub(super) async fn run(arguments: &Arguments) -> ExitCode {
     let verbosity = if arguments.verbose { Verbosity::Script } else { Verbosity::Results };
-    let printer = Arc::new(Printer::new(Box::new(std::io::stdout()), Style::of_standard_output(), verbosity));
+    let printer = Arc::new(Printer::new(Box::new(std::io::stdout()), Style::for_stdout(), verbosity));
     let runtime = Runtime::default();
     let outcome = check(arguments, &printer, &runtime).await;
     runtime.shutdown().await;
@@ -66,7 +66,7 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
     let selected: Vec<_> = subjects.iter().filter(|subject| subject.is_selected).collect();
     for &subject in &selected {
         let validated = async {
-            let parents = parents::required(subject, &subjects, &host)?;
+            let parents = parents::required_parents(subject, &subjects, &host)?;
             // Where possible, an invalid example is found before anything is created.
             if parents.is_empty() {
                 subject.configurations(&subject.examples, &host, printer).await?;
@@ -97,7 +97,7 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
                 (!interrupts.stop.is_cancelled()).then_some(())?;
                 parents.create(parent, &host, &mut findings).await?;
             }
-            let examples: Vec<_> = subject.examples.iter().map(|example| parents.resolved(example, &host)).collect();
+            let examples: Vec<_> = subject.examples.iter().map(|example| parents.resolve(example, &host)).collect();
             let configurations = subject.configurations(&examples, &host, printer).await;
             configurations.inspect_err(|reason| findings.fail(&subject.type_name, reason)).ok()
         };
@@ -117,7 +117,7 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
         findings.fail("cleanup", "these objects may still exist; delete them manually:");
         leftovers.iter().for_each(|object| printer.note(object));
     }
-    Ok(findings.verdict(&format!("{} of {} resources passed", ready.len(), selected.len())))
+    Ok(findings.print_summary(&format!("{} of {} resources passed", ready.len(), selected.len())))
 }
 
 /// Fails early if the scripts request permissions and the command line grants none.

@@ -22,7 +22,11 @@ fn references(example: &Json) -> Vec<(&str, &str)> {
 }
 
 /// The resources that the examples of `subject` need, each after its own parents.
-pub(super) fn required<'s>(subject: &Subject, all: &'s [Subject], host: &Host) -> Result<Vec<&'s Subject>, String> {
+pub(super) fn required_parents<'s>(
+    subject: &Subject,
+    all: &'s [Subject],
+    host: &Host,
+) -> Result<Vec<&'s Subject>, String> {
     let mut parents = Vec::new();
     collect(&subject.examples, all, host, &mut vec![&subject.type_name], &mut parents)?;
     Ok(parents)
@@ -64,7 +68,7 @@ pub(super) struct Parents<'s>(Vec<(&'s Subject, ResourceState)>);
 impl<'s> Parents<'s> {
     /// Creates a parent from its first example. Returns `None` after reporting a failure.
     pub async fn create(&mut self, parent: &'s Subject, host: &Host, findings: &mut Findings<'_>) -> Option<()> {
-        let example = self.resolved(parent.examples.first()?, host);
+        let example = self.resolve(parent.examples.first()?, host);
         let configurations = parent.configurations(&[example], host, findings.printer).await;
         let config = configurations.inspect_err(|reason| findings.fail(&parent.type_name, reason)).ok()?.pop()?;
         let resource = parent.resource(host).ok()?;
@@ -79,13 +83,13 @@ impl<'s> Parents<'s> {
     }
 
     /// Replaces the references in an example with the values of the parents.
-    pub fn resolved(&self, example: &Json, host: &Host) -> Json {
+    pub fn resolve(&self, example: &Json, host: &Host) -> Json {
         match example {
             _ if example[PARENT].is_string() => {
                 references(example).pop().and_then(|(name, field)| self.value(name, field, host)).unwrap_or_default()
             }
-            Json::Object(fields) => fields.iter().map(|(name, it)| (name.clone(), self.resolved(it, host))).collect(),
-            Json::Array(items) => items.iter().map(|item| self.resolved(item, host)).collect(),
+            Json::Object(fields) => fields.iter().map(|(name, it)| (name.clone(), self.resolve(it, host))).collect(),
+            Json::Array(items) => items.iter().map(|item| self.resolve(item, host)).collect(),
             other => other.clone(),
         }
     }

@@ -37,7 +37,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     pub fn pass(&self, step: &str) {
-        self.findings.printer.good(step);
+        self.findings.printer.success(step);
     }
 
     pub fn hint(&self, hint: &str) {
@@ -56,7 +56,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
     /// Prints the diagnostics of a step and returns whether it succeeded.
     pub fn succeeded(&mut self, step: &str, report: &Report) -> bool {
         if report.failed() {
-            self.findings.printer.bad(&format!("{step} failed"));
+            self.findings.printer.failure(&format!("{step} failed"));
         }
         self.findings.succeeded(&self.subject.type_name, report)
     }
@@ -67,10 +67,11 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     /// Reports a successful apply, and the outputs that an update left unchanged.
-    pub fn applied(&mut self, plan: &Plan, state: &ResourceState) {
+    pub fn report_applied(&mut self, plan: &Plan, state: &ResourceState) {
         self.pass(&format!("{}: {}", plan.action, self.object(state)));
         let Some(before) = plan.before.as_ref().filter(|_| plan.action == Action::Update) else { return };
-        let outputs = names::declared(&self.resource.schema().block, &plan.after, |attribute| attribute.computed);
+        let outputs =
+            names::declared_attributes(&self.resource.schema().block, &plan.after, |attribute| attribute.computed);
         let unknown = outputs.as_entries().into_iter().flatten().filter(|(_, value)| !value.is_known());
         for path in unknown.map(|(name, _)| Path::root().attribute(&**name)) {
             if is_unchanged(&path, &before.value, &state.value) && self.stable.insert(path.clone()) {
@@ -83,7 +84,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     /// Adds a hint to a failed apply. `state` is the object that is known to exist.
-    pub fn apply_failed(&self, plan: &Plan, state: Option<&ResourceState>) {
+    pub fn report_apply_failure(&self, plan: &Plan, state: Option<&ResourceState>) {
         let changed: Vec<_> =
             self.changes(plan).iter().map(|change| format!("`{}`", self.script_path(&change.path))).collect();
         if state.is_none() {
@@ -99,7 +100,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     /// Explains each attribute that forces a replacement between two examples.
-    pub fn replacement(&mut self, plan: &Plan, previous: &Value, config: &Value) {
+    pub fn explain_replacement(&mut self, plan: &Plan, previous: &Value, config: &Value) {
         for path in &plan.requires_replace {
             let name = self.script_path(path);
             // Write-only props force replacement through a computed version attribute.
@@ -214,7 +215,9 @@ impl<'a, 'p> Reporter<'a, 'p> {
 
     fn props(&self, object: &Value) -> Value {
         let marked = self.resource.marked(object);
-        names::declared(&self.resource.schema().block, &marked, |attribute| attribute.required || attribute.optional)
+        names::declared_attributes(&self.resource.schema().block, &marked, |attribute| {
+            attribute.required || attribute.optional
+        })
     }
 
     fn script_path(&self, path: &Path) -> Path {

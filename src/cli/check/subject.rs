@@ -12,8 +12,8 @@ use crate::cli::local::package::{Settings, package_root};
 use crate::cli::local::permissions::PermissionFlags;
 use crate::cli::local::printer::Printer;
 use crate::cli::local::{Failure, input, names};
-use crate::typed::folder::{self, MANIFEST, Wishes};
-use crate::typed::{self, Description, Kind, PackageScript, ScriptPackage};
+use crate::script_package::folder::{self, LoadOptions, MANIFEST};
+use crate::script_package::{self, Description, Kind, PackageScript, ScriptPackage};
 
 /// A resource of the package.
 pub(super) struct Subject {
@@ -40,8 +40,10 @@ pub(super) async fn load(
     let root = is_script.then(|| package_root(path)).flatten().unwrap_or_else(|| path.clone());
     // Without a manifest, only the command line can request permissions.
     let has_manifest = folder::root(&root).join(MANIFEST).is_file();
-    let wishes =
-        Wishes { allow: if has_manifest { Vec::new() } else { permissions.allow.clone() }, ..Wishes::default() };
+    let wishes = LoadOptions {
+        allow: if has_manifest { Vec::new() } else { permissions.allow.clone() },
+        ..LoadOptions::default()
+    };
     let opened = folder::open(&Call::new(), &root, &wishes, &settings.collector()?).await;
     let package = opened.map_err(|error| error.to_string())?.package;
 
@@ -82,7 +84,7 @@ fn select(mut subjects: Vec<Subject>, names: &[String], examples: Vec<Json>) -> 
 impl Subject {
     fn new(package: &ScriptPackage, script: &PackageScript) -> Result<Self, String> {
         let alone = ScriptPackage { scripts: vec![script.clone()], ..package.clone() };
-        let names = typed::component_names(&alone).map_err(|error| error.to_string())?;
+        let names = script_package::component_names(&alone).map_err(|error| error.to_string())?;
         let type_name = names.into_keys().map(|(_, name)| name).next().unwrap_or_default();
         let examples = script.description.props.as_ref().and_then(|props| props["examples"].as_array());
         Ok(Self {

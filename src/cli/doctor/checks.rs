@@ -3,17 +3,17 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_deno::install::InstallError;
-use denobridge_deno::version::version_of;
+use denobridge_deno::version::query_version;
 use denobridge_deno::{Deno, FindError};
 use denobridge_registry::Platform;
 
-use super::probe::{output_of, version};
-use super::{Finding, Verdict, plugins, project};
+use super::probe::{capture_stdout, version};
+use super::{CheckStatus, Finding, plugins, project};
 use crate::cli::hosts::{Machine, Tool};
 use crate::identity::VERSION;
 
 /// Runs all checks in dependency order.
-pub(super) async fn all(machine: &Machine) -> Vec<Finding> {
+pub(super) async fn run_all(machine: &Machine) -> Vec<Finding> {
     let found = Deno::from(machine.deno_search()).locate().await;
     let mut findings = vec![denobridge(machine), deno(machine, &found).await, deno_cache(found.ok().as_deref())];
     for tool in [Tool::Terraform, Tool::Opentofu, Tool::Pulumi] {
@@ -24,35 +24,34 @@ pub(super) async fn all(machine: &Machine) -> Vec<Finding> {
 
 fn denobridge(machine: &Machine) -> Finding {
     let place = machine.program.as_deref().map_or_else(|| "unknown location".into(), Path::to_string_lossy);
-    Finding::new(Verdict::Good, "denobridge", format!("{VERSION} for {}, {place}", Platform::current()))
+    Finding::new(CheckStatus::Passed, "denobridge", format!("{VERSION} for {}, {place}", Platform::current()))
 }
 
 /// Checks the Deno executable that a provider would use.
 async fn deno(machine: &Machine, found: &Result<PathBuf, FindError>) -> Finding {
     let subject = "Deno";
     match found {
-        Ok(program) => match version_of(program).await {
-            Ok(version) => Finding::new(Verdict::Good, subject, format!("{version}, {}", program.display())),
-            Err(error) => Finding::new(Verdict::Wrong, subject, error.to_string()).advise(error.advice()),
+        Ok(program) => match query_version(program).await {
+            Ok(version) => Finding::new(CheckStatus::Passed, subject, format!("{version}, {}", program.display())),
+            Err(error) => Finding::new(CheckStatus::Failed, subject, error.to_string()).with_advice(error.advice()),
         },
         // Deno is downloaded on demand if there is a cache folder.
         Err(FindError::NotAllowed { wish, found }) if machine.deno_search().cache.is_some() => {
             let found = format!("no installed version matches {wish}{found}");
-            Finding::new(Verdict::Limited, subject, found).advise(
+            Finding::new(CheckStatus::Limited, subject, found).with_advice(
                 "Deno will be downloaded when the first script runs. To avoid the download, install Deno 2 \
                  (https://docs.deno.com/runtime/getting_started/installation/).",
             )
         }
         Err(FindError::NotAllowed { wish, found }) => {
-            Finding::new(Verdict::Wrong, subject, format!("no installed version matches {wish}{found}")).advise(
-                format!(
+            Finding::new(CheckStatus::Failed, subject, format!("no installed version matches {wish}{found}"))
+                .with_advice(format!(
                     "Install Deno 2 (https://docs.deno.com/runtime/getting_started/installation/). Automatic \
                  download is unavailable: {}",
                     InstallError::NoFolder
-                ),
-            )
+                ))
         }
-        Err(error) => Finding::new(Verdict::Wrong, subject, error.to_string()).advise(error.advice()),
+        Err(error) => Finding::new(CheckStatus::Failed, subject, error.to_string()).with_advice(error.advice()),
     }
 }
 
@@ -60,27 +59,28 @@ async fn deno(machine: &Machine, found: &Result<PathBuf, FindError>) -> Finding 
 fn deno_cache(deno: Option<&Path>) -> Finding {
     let subject = "Deno cache";
     let Some(deno) = deno else {
-        return Finding::new(Verdict::Absent, subject, "skipped because Deno was not found");
+        return Finding::new(CheckStatus::Absent, subject, "skipped because Deno was not found");
     };
-    let info = output_of(deno, &["info", "--json"])
+    let info = capture_stdout(deno, &["info", "--json"])
         .ok()
         .and_then(|text| serde_json::from_str::<serde_json::Value>(&text).ok());
     let Some(folder) = info.as_ref().and_then(|info| info["denoDir"].as_str()).map(PathBuf::from) else {
-        return Finding::new(Verdict::Limited, subject, "`deno info` did not report a cache folder");
+        return Finding::new(CheckStatus::Limited, subject, "`deno info` did not report a cache folder");
     };
     let shown = folder.display();
-    match writable(&folder) {
-        Ok(true) => Finding::new(Verdict::Good, subject, shown.to_string()),
-        Ok(false) => Finding::new(Verdict::Good, subject, format!("{shown} (not created yet)")),
-        Err(error) => Finding::new(Verdict::Wrong, subject, format!("{shown} is not writable: {error}")).advise(
-            "Scripts that import packages will fail to start. Fix the folder's ownership, or set DENO_DIR to \
+    match check_writable(&folder) {
+        Ok(true) => Finding::new(CheckStatus::Passed, subject, shown.to_string()),
+        Ok(false) => Finding::new(CheckStatus::Passed, subject, format!("{shown} (not created yet)")),
+        Err(error) => Finding::new(CheckStatus::Failed, subject, format!("{shown} is not writable: {error}"))
+            .with_advice(
+                "Scripts that import packages will fail to start. Fix the folder's ownership, or set DENO_DIR to \
              another folder.",
-        ),
+            ),
     }
 }
 
 /// Returns whether the folder exists. Fails if it is not writable.
-fn writable(folder: &Path) -> std::io::Result<bool> {
+fn check_writable(folder: &Path) -> std::io::Result<bool> {
     let existing = folder.ancestors().find(|folder| folder.is_dir());
     let Some(existing) = existing else { return Ok(false) };
     let probe = existing.join(format!(".denobridge-doctor-{}", std::process::id()));
@@ -96,22 +96,24 @@ fn host(machine: &Machine, tool: Tool) -> Vec<Finding> {
         Tool::Opentofu => ("OpenTofu", [1, 11, 0]),
         Tool::Pulumi => ("Pulumi", [3, 200, 0]),
     };
-    let Some(path) = machine.on_path(tool.command()) else {
-        return vec![Finding::new(Verdict::Absent, subject, format!("`{}` is not on PATH", tool.command()))];
+    let Some(path) = machine.find_on_path(tool.command()) else {
+        return vec![Finding::new(CheckStatus::Absent, subject, format!("`{}` is not on PATH", tool.command()))];
     };
     let shown = path.display();
-    let found = match output_of(&path, &["version"]).map(|text| version(&text)) {
+    let found = match capture_stdout(&path, &["version"]).map(|text| version(&text)) {
         Ok(Some(version @ [major, minor, patch])) => {
             let finding = |verdict| Finding::new(verdict, subject, format!("{major}.{minor}.{patch}, {shown}"));
             match tool {
-                _ if version >= oldest => finding(Verdict::Good),
-                Tool::Pulumi => finding(Verdict::Limited).advise("denobridge is tested with Pulumi 3.200 and later."),
-                Tool::Terraform | Tool::Opentofu => finding(Verdict::Limited)
-                    .advise(format!("Write-only props and ephemeral resources require {subject} 1.11 or later.")),
+                _ if version >= oldest => finding(CheckStatus::Passed),
+                Tool::Pulumi => {
+                    finding(CheckStatus::Limited).with_advice("denobridge is tested with Pulumi 3.200 and later.")
+                }
+                Tool::Terraform | Tool::Opentofu => finding(CheckStatus::Limited)
+                    .with_advice(format!("Write-only props and ephemeral resources require {subject} 1.11 or later.")),
             }
         }
-        Ok(None) => Finding::new(Verdict::Limited, subject, format!("failed to determine the version of {shown}")),
-        Err(reason) => Finding::new(Verdict::Wrong, subject, format!("{shown}: {reason}")),
+        Ok(None) => Finding::new(CheckStatus::Limited, subject, format!("failed to determine the version of {shown}")),
+        Err(reason) => Finding::new(CheckStatus::Failed, subject, format!("{shown}: {reason}")),
     };
     [found, plugins::check(machine, tool)].into_iter().chain(project::check(machine, tool)).collect()
 }
@@ -127,17 +129,17 @@ mod tests {
     use crate::cli::hosts::terraform::{go_address, provider_folder, user_mirror};
     use crate::cli::placement::provider_path;
 
-    struct Fake {
+    struct Fixture {
         folder: tempfile::TempDir,
         machine: Machine,
     }
 
-    impl Fake {
+    impl Fixture {
         fn new() -> Self {
             let folder = tempfile::tempdir().unwrap();
             let home = folder.path().to_owned();
             std::fs::create_dir(home.join("bin")).unwrap();
-            let mut machine = Machine::at(&home);
+            let mut machine = Machine::with_home(&home);
             machine.variables.insert("DENOBRIDGE_CACHE".to_owned(), home.join("downloads").into());
             Self { folder, machine }
         }
@@ -147,7 +149,7 @@ mod tests {
             write_executable(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
         }
 
-        fn place(&self, tool: Tool, version: &str, target: &str) {
+        fn install_plugin(&self, tool: Tool, version: &str, target: &str) {
             let file = if tool == Tool::Pulumi {
                 self.folder
                     .path()
@@ -161,7 +163,7 @@ mod tests {
         }
 
         async fn report(&self) -> String {
-            let lines: Vec<String> = all(&self.machine).await.iter().map(ToString::to_string).collect();
+            let lines: Vec<String> = run_all(&self.machine).await.iter().map(ToString::to_string).collect();
             let text = lines.join("\n").replace(&*self.folder.path().to_string_lossy(), "[HOME]");
             text.replace(VERSION, "[VERSION]").replace(&Platform::current().to_string(), "[PLATFORM]")
         }
@@ -169,12 +171,12 @@ mod tests {
 
     #[tokio::test]
     async fn reports_missing_tools() {
-        insta::assert_snapshot!(Fake::new().report().await);
+        insta::assert_snapshot!(Fixture::new().report().await);
     }
 
     #[tokio::test]
     async fn reports_healthy_installation() {
-        let fake = Fake::new();
+        let fake = Fixture::new();
         fake.program(
             "deno",
             "[ $1 = --version ] && echo deno 2.9.8 || echo '{\"denoDir\": \"'$(dirname $0)'/cache\"}'",
@@ -182,15 +184,15 @@ mod tests {
         fake.program("terraform", "echo Terraform v1.14.0");
         fake.program("tofu", "echo OpenTofu v1.12.6");
         fake.program("pulumi", "echo v3.274.1");
-        fake.place(Tool::Terraform, "0.4.1", "denobridge");
-        fake.place(Tool::Opentofu, VERSION, "denobridge");
-        fake.place(Tool::Pulumi, VERSION, "denobridge");
+        fake.install_plugin(Tool::Terraform, "0.4.1", "denobridge");
+        fake.install_plugin(Tool::Opentofu, VERSION, "denobridge");
+        fake.install_plugin(Tool::Pulumi, VERSION, "denobridge");
         insta::assert_snapshot!(fake.report().await);
     }
 
     #[tokio::test]
     async fn accepts_downloaded_deno_and_validates_override() {
-        let mut fake = Fake::new();
+        let mut fake = Fixture::new();
         fake.program("deno", "echo deno 1.46.3");
         fake.program("node", "echo v22");
         let line = |report: String| report.lines().find(|line| line.contains(" Deno ")).unwrap_or_default().to_owned();
@@ -211,14 +213,14 @@ mod tests {
 
     #[tokio::test]
     async fn reports_outdated_and_broken_tools() {
-        let fake = Fake::new();
+        let fake = Fixture::new();
         fake.program("deno", "[ $1 = --version ] && echo deno 2.0.0 || echo '{\"denoDir\": \"/proc/none\"}'");
         fake.program("terraform", "echo Terraform v1.5.7");
         fake.program("tofu", "echo no home >&2; exit 3");
         fake.program("pulumi", "echo v3.100.0");
         std::fs::write(fake.folder.path().join("other"), "").unwrap();
-        fake.place(Tool::Terraform, VERSION, "gone");
-        fake.place(Tool::Pulumi, VERSION, "other");
+        fake.install_plugin(Tool::Terraform, VERSION, "gone");
+        fake.install_plugin(Tool::Pulumi, VERSION, "other");
         insta::assert_snapshot!(fake.report().await);
     }
 }

@@ -18,21 +18,21 @@ pub struct Arguments {}
 
 /// The status of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Verdict {
+enum CheckStatus {
     /// The check passed.
-    Good,
+    Passed,
     /// An optional component is not installed.
     Absent,
     /// Some features may be unavailable.
     Limited,
     /// A required component is broken.
-    Wrong,
+    Failed,
 }
 
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Finding {
-    verdict: Verdict,
+    verdict: CheckStatus,
     subject: &'static str,
     /// The observed version, path or error.
     found: String,
@@ -41,7 +41,7 @@ struct Finding {
 }
 
 impl Finding {
-    fn new(verdict: Verdict, subject: &'static str, found: impl Into<String>) -> Self {
+    fn new(verdict: CheckStatus, subject: &'static str, found: impl Into<String>) -> Self {
         Self { verdict, subject, found: found.into(), advice: None }
     }
 
@@ -49,12 +49,12 @@ impl Finding {
     fn failure(subject: &'static str, error: &HostError) -> Self {
         let message = error.to_string();
         match message.split_once("\nhint: ") {
-            Some((found, hint)) => Self::new(Verdict::Wrong, subject, found).advise(hint),
-            None => Self::new(Verdict::Wrong, subject, message),
+            Some((found, hint)) => Self::new(CheckStatus::Failed, subject, found).with_advice(hint),
+            None => Self::new(CheckStatus::Failed, subject, message),
         }
     }
 
-    fn advise(mut self, advice: impl Into<String>) -> Self {
+    fn with_advice(mut self, advice: impl Into<String>) -> Self {
         self.advice = Some(advice.into());
         self
     }
@@ -63,10 +63,10 @@ impl Finding {
 impl fmt::Display for Finding {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mark = match self.verdict {
-            Verdict::Good => "ok  ",
-            Verdict::Absent => "-   ",
-            Verdict::Limited => "note",
-            Verdict::Wrong => "BAD ",
+            CheckStatus::Passed => "ok  ",
+            CheckStatus::Absent => "-   ",
+            CheckStatus::Limited => "note",
+            CheckStatus::Failed => "BAD ",
         };
         write!(formatter, "{mark}  {:<18} {}", self.subject, self.found)?;
         if let Some(advice) = &self.advice {
@@ -80,11 +80,11 @@ impl fmt::Display for Finding {
 
 /// Prints the results. Exits with 1 if a check fails.
 pub async fn run(_: &Arguments) -> ExitCode {
-    let findings = checks::all(&Machine::this()).await;
+    let findings = checks::run_all(&Machine::current()).await;
     for finding in &findings {
         println!("{finding}");
     }
-    let wrong = findings.iter().filter(|finding| finding.verdict == Verdict::Wrong).count();
+    let wrong = findings.iter().filter(|finding| finding.verdict == CheckStatus::Failed).count();
     if wrong == 0 {
         println!("\nNo problems found.");
         return ExitCode::SUCCESS;

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 
-use super::{Finding, Verdict};
+use super::{CheckStatus, Finding};
 use crate::cli::hosts::pulumi::{Plugin, plugins_folder, versions_in};
 use crate::cli::hosts::terraform::{
     go_address, hidden_mirror_advice, local_address, provider_folder, search, user_mirror,
@@ -25,14 +25,14 @@ fn terraform(machine: &Machine, tool: Tool) -> Result<Finding, HostError> {
     if let Some(file) =
         search.installation_file().filter(|_| addresses.iter().any(|one| search.dev_override(one).is_some()))
     {
-        return Ok(Finding::new(Verdict::Good, SUBJECT, format!("dev_overrides entry in {file}")));
+        return Ok(Finding::new(CheckStatus::Passed, SUBJECT, format!("dev_overrides entry in {file}")));
     }
     let files = addresses.iter().map(|address| provider_folder(&mirror, address)).flat_map(|folder| {
         entries(&folder).into_iter().map(move |version| provider_path(&folder, PROVIDER_NAME, file_name(&version)))
     });
     let finding = status(machine, tool, files.collect())?;
-    Ok(match hidden_mirror_advice(&search, &mirror).filter(|_| finding.verdict == Verdict::Good) {
-        Some(advice) => Finding { verdict: Verdict::Limited, ..finding }.advise(advice),
+    Ok(match hidden_mirror_advice(&search, &mirror).filter(|_| finding.verdict == CheckStatus::Passed) {
+        Some(advice) => Finding { verdict: CheckStatus::Limited, ..finding }.with_advice(advice),
         None => finding,
     })
 }
@@ -49,17 +49,17 @@ fn pulumi(machine: &Machine) -> Result<Finding, HostError> {
 fn status(machine: &Machine, tool: Tool, mut files: Vec<PathBuf>) -> Result<Finding, HostError> {
     files.retain(|file| file.symlink_metadata().is_ok());
     let problem = |verdict, found| {
-        Finding::new(verdict, SUBJECT, found).advise(format!("Run `denobridge install {}`.", tool.argument()))
+        Finding::new(verdict, SUBJECT, found).with_advice(format!("Run `denobridge install {}`.", tool.argument()))
     };
     let describe = |file: &Path, state: &str| format!("{} is {state}", file.display());
     for file in &files {
-        if Build::of(file, machine.program()?)? == Some(Build::This) {
-            return Ok(Finding::new(Verdict::Good, SUBJECT, file.display().to_string()));
+        if Build::identify(file, machine.program()?)? == Some(Build::Current) {
+            return Ok(Finding::new(CheckStatus::Passed, SUBJECT, file.display().to_string()));
         }
     }
     Ok(match (files.iter().find(|file| !file.exists()), files.first()) {
-        (Some(file), _) => problem(Verdict::Wrong, describe(file, "a broken symbolic link")),
-        (None, Some(file)) => problem(Verdict::Limited, describe(file, "a different build of denobridge")),
-        (None, None) => problem(Verdict::Absent, "not installed".to_owned()),
+        (Some(file), _) => problem(CheckStatus::Failed, describe(file, "a broken symbolic link")),
+        (None, Some(file)) => problem(CheckStatus::Limited, describe(file, "a different build of denobridge")),
+        (None, None) => problem(CheckStatus::Absent, "not installed".to_owned()),
     })
 }

@@ -6,7 +6,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use denobridge_deno::install::cache_folder_of;
-use denobridge_deno::{DenoSource, Search, VersionWish};
+use denobridge_deno::{DenoSource, Search, VersionRequest};
 
 use crate::cli::hosts::Machine;
 
@@ -22,12 +22,12 @@ impl Machine {
             search_path: self.variable("PATH").cloned(),
         };
         let cache = cache_folder_of(std::env::consts::OS, &|name| self.variable(name).cloned());
-        Search { source, version: VersionWish::Any, download: None, cache, download_limit: TIMEOUT }
+        Search { source, version: VersionRequest::Any, download: None, cache, download_limit: TIMEOUT }
     }
 }
 
 /// Runs a command and returns its stdout.
-pub(super) fn output_of(program: &Path, words: &[&str]) -> Result<String, String> {
+pub(super) fn capture_stdout(program: &Path, words: &[&str]) -> Result<String, String> {
     let mut command = Command::new(program);
     command.args(words).stdin(Stdio::null()).env("CHECKPOINT_DISABLE", "1").env("PULUMI_SKIP_UPDATE_CHECK", "1");
     command.env("DENO_NO_UPDATE_CHECK", "1").env("NO_COLOR", "1").stdout(Stdio::piped()).stderr(Stdio::piped());

@@ -1,8 +1,8 @@
 //! Reports the executables that the project in the working folder runs.
 
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 
-use super::{Finding, Verdict};
+use super::{CheckStatus, Finding};
 use crate::cli::hosts::{Build, HostError, Machine, Outcome, Selection, Tool, pulumi, pulumi_project, terraform};
 
 const SUBJECT: &str = "  project";
@@ -23,9 +23,9 @@ fn terraform_findings(machine: &Machine, tool: Tool) -> Result<Vec<Finding>, Hos
     let init = format!("Run `{} init`, then check again.", tool.command());
     let selections = terraform::Project::open(machine, tool)?.selections()?;
     let findings = selections.iter().map(|selection| match selection.outcome {
-        Outcome::NotInstalled => finding(selection, Verdict::Absent, &init),
-        Outcome::ChecksumMismatch => finding(selection, Verdict::Wrong, &switch),
-        _ => finding(selection, Verdict::Limited, &switch),
+        Outcome::NotInstalled => finding(selection, CheckStatus::Absent, &init),
+        Outcome::ChecksumMismatch => finding(selection, CheckStatus::Failed, &switch),
+        _ => finding(selection, CheckStatus::Limited, &switch),
     });
     Ok(findings.collect())
 }
@@ -35,12 +35,12 @@ fn pulumi_findings(machine: &Machine) -> Result<Vec<Finding>, HostError> {
     let findings = project.requirements(machine).into_iter().map(|(name, version)| {
         let selection = pulumi::select(machine, Some(&project), name, version.as_ref())?;
         let (verdict, advice) = match (name == PROVIDER_NAME, &selection.outcome) {
-            (true, Outcome::NotInstalled) => (Verdict::Wrong, "Run `denobridge install pulumi` in this folder."),
-            (true, _) => (Verdict::Limited, "Run `denobridge install pulumi`."),
+            (true, Outcome::NotInstalled) => (CheckStatus::Failed, "Run `denobridge install pulumi` in this folder."),
+            (true, _) => (CheckStatus::Limited, "Run `denobridge install pulumi`."),
             (false, Outcome::NotInstalled) => {
-                (Verdict::Limited, "Pulumi will download the Go bridge, unless you run `denobridge switch pulumi`.")
+                (CheckStatus::Limited, "Pulumi will download the Go bridge, unless you run `denobridge switch pulumi`.")
             }
-            (false, _) => (Verdict::Limited, "To run this denobridge, run `denobridge switch pulumi`."),
+            (false, _) => (CheckStatus::Limited, "To run this denobridge, run `denobridge switch pulumi`."),
         };
         Ok(finding(&selection, verdict, advice))
     });
@@ -49,13 +49,13 @@ fn pulumi_findings(machine: &Machine) -> Result<Vec<Finding>, HostError> {
 }
 
 /// `verdict` and `advice` apply unless the project runs this build.
-fn finding(selection: &Selection, verdict: Verdict, advice: &str) -> Finding {
-    if matches!(selection.outcome, Outcome::Runs(Build::This, _)) {
-        return Finding::new(Verdict::Good, SUBJECT, selection.to_string());
+fn finding(selection: &Selection, verdict: CheckStatus, advice: &str) -> Finding {
+    if matches!(selection.outcome, Outcome::Runs(Build::Current, _)) {
+        return Finding::new(CheckStatus::Passed, SUBJECT, selection.to_string());
     }
     let removal = selection
         .overridden_by
         .as_ref()
         .map(|setting| format!("To run the installed plugin, remove this one from {setting}."));
-    Finding::new(verdict, SUBJECT, selection.to_string()).advise(removal.unwrap_or_else(|| advice.to_owned()))
+    Finding::new(verdict, SUBJECT, selection.to_string()).with_advice(removal.unwrap_or_else(|| advice.to_owned()))
 }

@@ -3,7 +3,7 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use super::{HostError, reading};
+use super::{HostError, read_error};
 
 /// A string that every denobridge executable contains: the suffix of its sidecar files.
 const MARKER: &[u8] = b".denobridge.json";
@@ -12,27 +12,27 @@ const MARKER: &[u8] = b".denobridge.json";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::cli) enum Build {
     /// The running executable, or a copy of it.
-    This,
+    Current,
     /// Another version or build of denobridge.
     Other,
     /// Not denobridge.
-    Foreign,
+    ThirdParty,
 }
 
 impl Build {
     /// Compares `file` with `program`. Returns `None` if the file does not exist or is a broken link.
-    pub fn of(file: &Path, program: &Path) -> Result<Option<Self>, HostError> {
+    pub fn identify(file: &Path, program: &Path) -> Result<Option<Self>, HostError> {
         let content = match std::fs::read(file) {
             Ok(content) => content,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(reading(file)(error)),
+            Err(error) => return Err(read_error(file)(error)),
         };
-        Ok(Some(if content == std::fs::read(program).map_err(reading(program))? {
-            Self::This
+        Ok(Some(if content == std::fs::read(program).map_err(read_error(program))? {
+            Self::Current
         } else if memchr::memmem::find(&content, MARKER).is_some() {
             Self::Other
         } else {
-            Self::Foreign
+            Self::ThirdParty
         }))
     }
 }

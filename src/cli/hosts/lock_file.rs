@@ -9,18 +9,18 @@ use denobridge_registry::ProviderAddress;
 use hcl_edit::Span as _;
 use hcl_edit::structure::Block;
 
-use super::{HostError, reading, writing};
+use super::{HostError, read_error, write_error};
 
 /// A parsed `.terraform.lock.hcl`.
 pub(in crate::cli) struct LockFile {
     path: PathBuf,
     text: String,
-    pub providers: Vec<Locked>,
+    pub providers: Vec<LockedProvider>,
 }
 
 /// A `provider` block.
 #[derive(Clone, Debug)]
-pub(in crate::cli) struct Locked {
+pub(in crate::cli) struct LockedProvider {
     pub address: ProviderAddress,
     pub version: semver::Version,
     pub hashes: Vec<String>,
@@ -35,13 +35,14 @@ impl LockFile {
         let path = folder.join(".terraform.lock.hcl");
         let text = match user_file::read_text(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
-            text => text.map_err(reading(&path))?,
+            text => text.map_err(read_error(&path))?,
         };
-        let body = hcl_edit::parser::parse_body(&text).map_err(reading(&path))?;
+        let body = hcl_edit::parser::parse_body(&text).map_err(read_error(&path))?;
         let suffix = format!("/{provider_type}");
         let blocks = body.get_blocks("provider").filter_map(|block| Some((block.labels.first()?.as_str(), block)));
         let providers = blocks.filter(|(address, _)| address.ends_with(&suffix)).map(|(address, block)| {
-            Locked::of(address, block).ok_or_else(|| reading(&path)(format!("the block for {address} is invalid")))
+            LockedProvider::from_block(address, block)
+                .ok_or_else(|| read_error(&path)(format!("the block for {address} is invalid")))
         });
         let providers = providers.collect::<Result<_, _>>()?;
         Ok(Self { path, text, providers })
@@ -54,13 +55,13 @@ impl LockFile {
         let newline = if self.text.contains("\r\n") { "\r\n" } else { "\n" };
         self.text.replace_range(locked.span.clone(), &locked.lines(hashes).join(newline));
         // Projects can share a lock file through a link, which a rename would replace.
-        let target = self.path.canonicalize().map_err(writing(&self.path))?;
-        files::write_if_changed(&target, self.text.as_bytes()).map(drop).map_err(writing(&self.path))
+        let target = self.path.canonicalize().map_err(write_error(&self.path))?;
+        files::write_if_changed(&target, self.text.as_bytes()).map(drop).map_err(write_error(&self.path))
     }
 }
 
-impl Locked {
-    fn of(address: &str, block: &Block) -> Option<Self> {
+impl LockedProvider {
+    fn from_block(address: &str, block: &Block) -> Option<Self> {
         let value = |name| block.body.get_attribute(name).map(|attribute| &attribute.value);
         let hashes = match value("hashes") {
             Some(list) => {

@@ -21,9 +21,9 @@ pub(in crate::cli) struct Machine {
 
 impl Machine {
     /// The environment of this process.
-    pub fn this() -> Self {
+    pub fn current() -> Self {
         Self {
-            variables: by_name(std::env::vars_os(), cfg!(windows)),
+            variables: index_by_name(std::env::vars_os(), cfg!(windows)),
             account_home: account_home(),
             working_folder: std::env::current_dir().unwrap_or_else(|_| PathBuf::from(".")),
             program: std::env::current_exe().ok(),
@@ -41,7 +41,7 @@ impl Machine {
     }
 
     /// Finds an executable on `PATH`.
-    pub fn on_path(&self, name: &str) -> Option<PathBuf> {
+    pub fn find_on_path(&self, name: &str) -> Option<PathBuf> {
         which::which_in_global(name, self.variable("PATH")).ok()?.next()
     }
 
@@ -58,7 +58,10 @@ impl Machine {
 }
 
 /// Indexes variables. Windows ignores the case of names, and usually spells `PATH` as `Path`.
-fn by_name(variables: impl Iterator<Item = (OsString, OsString)>, ignore_case: bool) -> BTreeMap<String, OsString> {
+fn index_by_name(
+    variables: impl Iterator<Item = (OsString, OsString)>,
+    ignore_case: bool,
+) -> BTreeMap<String, OsString> {
     let key = |name: OsString| if ignore_case { name.to_ascii_uppercase() } else { name };
     variables.map(|(name, value)| (key(name).to_string_lossy().into_owned(), value)).collect()
 }
@@ -78,7 +81,7 @@ fn account_home() -> Option<PathBuf> {
 #[cfg(test)]
 impl Machine {
     /// A machine whose home folder, working folder and denobridge executable are in `home`.
-    pub fn at(home: &Path) -> Self {
+    pub fn with_home(home: &Path) -> Self {
         let program = home.join("denobridge");
         std::fs::write(&program, "this build").unwrap();
         let variables = [("HOME", home.to_owned()), ("APPDATA", home.to_owned()), ("PATH", home.join("bin"))];
@@ -97,7 +100,7 @@ mod tests {
 
     #[test]
     fn variable_names_ignore_case_only_on_windows() {
-        let path = |is_windows| by_name([("Path".into(), "bin".into())].into_iter(), is_windows).remove("PATH");
+        let path = |is_windows| index_by_name([("Path".into(), "bin".into())].into_iter(), is_windows).remove("PATH");
         assert_eq!(path(true), Some("bin".into()));
         assert_eq!(path(false), None);
     }

@@ -67,12 +67,12 @@ pub(super) enum HostError {
 }
 
 /// Converts a failure to read or parse `path`.
-pub(super) fn reading<E: Display>(path: &Path) -> impl Fn(E) -> HostError {
+pub(super) fn read_error<E: Display>(path: &Path) -> impl Fn(E) -> HostError {
     move |reason| HostError::Read { path: path.to_owned(), reason: reason.to_string() }
 }
 
 /// Converts a failure to change `path`.
-pub(super) fn writing(path: &Path) -> impl Fn(io::Error) -> HostError {
+pub(super) fn write_error(path: &Path) -> impl Fn(io::Error) -> HostError {
     move |reason| HostError::Write { path: path.to_owned(), reason }
 }
 
@@ -96,5 +96,5 @@ pub(super) fn remove(path: &Path) -> Result<(), HostError> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),
     };
-    removed.map_err(writing(path))
+    removed.map_err(write_error(path))
 }

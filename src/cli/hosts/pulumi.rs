@@ -79,10 +79,10 @@ pub(in crate::cli) fn select(
     } else if let Some((project, folder)) = project.and_then(|one| Some((one, one.plugin_folder(name, version)?))) {
         let setting = format!("`plugins` in {}", project.file.display());
         (Outcome::of(Some(executable_in(&folder, name)), machine)?, Some(setting))
-    } else if let Some(file) = on_path(machine, name) {
+    } else if let Some(file) = find_on_path(machine, name) {
         (Outcome::of(Some(file), machine)?, Some("PATH".to_owned()))
     } else {
-        (Outcome::of(installed(&plugins_folder(machine)?, name, version), machine)?, None)
+        (Outcome::of(find_installed(&plugins_folder(machine)?, name, version), machine)?, None)
     };
     let plugin = version.map_or_else(|| name.to_owned(), |version| format!("{name} {version}"));
     Ok(Selection { plugin, outcome, overridden_by })
@@ -93,13 +93,13 @@ fn is_attached(machine: &Machine, name: &str) -> bool {
     value.split(',').any(|entry| entry.split(':').next() == Some(name))
 }
 
-fn on_path(machine: &Machine, name: &str) -> Option<PathBuf> {
+fn find_on_path(machine: &Machine, name: &str) -> Option<PathBuf> {
     let ignored = machine.variable("PULUMI_IGNORE_AMBIENT_PLUGINS");
     let is_ignored = ignored.is_some_and(|value| value == "1" || value.eq_ignore_ascii_case("true"));
-    machine.on_path(&format!("pulumi-resource-{name}")).filter(|_| !is_ignored)
+    machine.find_on_path(&format!("pulumi-resource-{name}")).filter(|_| !is_ignored)
 }
 
-fn installed(plugins: &Path, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
+fn find_installed(plugins: &Path, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
     let versions = versions_in(plugins, name);
     let matching = versions.iter().filter(|version| wanted.is_none_or(|wanted| wanted == *version));
     let complete =
@@ -115,7 +115,7 @@ mod tests {
     fn home_folder_precedence() {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
-        let mut machine = Machine { account_home: None, ..Machine::at(folder.path()) };
+        let mut machine = Machine { account_home: None, ..Machine::with_home(folder.path()) };
         assert_eq!(plugins_folder(&machine).unwrap(), path(".pulumi/plugins"));
         machine.account_home = Some(path("account"));
         assert_eq!(plugins_folder(&machine).unwrap(), path("account/.pulumi/plugins"));

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::well_known::PROVIDER_PREFIX;
 use denobridge_process::{pulumi_project, user_file};
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 use serde_json::Value as Json;
 use serde_yaml_ng::Value as Yaml;
 
-use super::{HostError, Machine, entries, file_name, reading};
+use super::{HostError, Machine, entries, file_name, read_error};
 use crate::plugins::GO_PLUGIN_NAMES;
 
 /// The search depth for SDKs. It reaches packages in a Python virtual environment and in pnpm's store.
@@ -30,8 +30,8 @@ impl Project {
     /// Finds the project that contains the working folder.
     pub fn find(machine: &Machine) -> Result<Option<Self>, HostError> {
         let Some((folder, file)) = pulumi_project::find(&machine.working_folder) else { return Ok(None) };
-        let text = user_file::read_text(&file).map_err(reading(&file))?;
-        let document = serde_yaml_ng::from_str(&text).map_err(reading(&file))?;
+        let text = user_file::read_text(&file).map_err(read_error(&file))?;
+        let document = serde_yaml_ng::from_str(&text).map_err(read_error(&file))?;
         Ok(Some(Self { file, folder: folder.to_owned(), document }))
     }
 
@@ -178,7 +178,7 @@ mod tests {
         ] {
             denobridge_process::files::write_if_changed(&folder.path().join(file), text.as_bytes()).unwrap();
         }
-        let machine = Machine { working_folder: folder.path().join("sdks"), ..Machine::at(folder.path()) };
+        let machine = Machine { working_folder: folder.path().join("sdks"), ..Machine::with_home(folder.path()) };
         let found = Project::find(&machine).unwrap().unwrap().requirements(&machine);
         let found: Vec<_> =
             found.iter().map(|(name, version)| (*name, version.as_ref().map(|one| one.patch))).collect();

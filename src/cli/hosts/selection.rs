@@ -30,14 +30,14 @@ impl Outcome {
     /// The outcome of starting `file`.
     pub fn of(file: Option<PathBuf>, machine: &Machine) -> Result<Self, HostError> {
         let Some(file) = file else { return Ok(Self::NotInstalled) };
-        Ok(Build::of(&file, machine.program()?)?.map_or(Self::NotInstalled, |build| Self::Runs(build, file)))
+        Ok(Build::identify(&file, machine.program()?)?.map_or(Self::NotInstalled, |build| Self::Runs(build, file)))
     }
 }
 
 impl Selection {
     /// Whether the project runs any build of denobridge for this plugin.
     pub fn is_denobridge(&self) -> bool {
-        matches!(self.outcome, Outcome::Runs(Build::This | Build::Other, _))
+        matches!(self.outcome, Outcome::Runs(Build::Current | Build::Other, _))
     }
 }
 
@@ -45,9 +45,9 @@ impl fmt::Display for Selection {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} ", self.plugin)?;
         match &self.outcome {
-            Outcome::Runs(Build::This, file) => write!(formatter, "runs this denobridge: {}", file.display()),
+            Outcome::Runs(Build::Current, file) => write!(formatter, "runs this denobridge: {}", file.display()),
             Outcome::Runs(Build::Other, file) => write!(formatter, "runs another denobridge build: {}", file.display()),
-            Outcome::Runs(Build::Foreign, file) => write!(formatter, "does not run denobridge: {}", file.display()),
+            Outcome::Runs(Build::ThirdParty, file) => write!(formatter, "does not run denobridge: {}", file.display()),
             Outcome::Attaches => write!(formatter, "attaches to a running process"),
             Outcome::NotInstalled => write!(formatter, "is not installed"),
             Outcome::ChecksumMismatch => write!(formatter, "does not match the checksums in the lock file"),

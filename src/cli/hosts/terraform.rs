@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use denobridge_core::hcl;
 use denobridge_process::user_file;
 use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddress, ProviderSearch};
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 
-use super::lock_file::{LockFile, Locked};
-use super::{HostError, Machine, Outcome, Selection, Tool, entries, file_name, reading};
+use super::lock_file::{LockFile, LockedProvider};
+use super::{HostError, Machine, Outcome, Selection, Tool, entries, file_name, read_error};
 use crate::cli::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 use crate::identity::{GO_PROVIDER_NAMESPACE, LOCAL_HOST, LOCAL_NAMESPACE};
 
@@ -39,7 +39,7 @@ pub(in crate::cli) fn provider_folder(root: &Path, address: &ProviderAddress) ->
 }
 
 /// The folder of the locked package for this platform.
-pub(in crate::cli) fn package_folder(root: &Path, locked: &Locked) -> PathBuf {
+pub(in crate::cli) fn package_folder(root: &Path, locked: &LockedProvider) -> PathBuf {
     provider_folder(root, &locked.address).join(locked.version.to_string()).join(Platform::current().to_string())
 }
 
@@ -88,7 +88,7 @@ pub(in crate::cli) fn executable_in(folder: &Path) -> Option<PathBuf> {
 
 /// The `h1:` checksum of an unpacked package.
 pub(in crate::cli) fn package_hash(folder: &Path) -> Result<String, HostError> {
-    Ok(PackageHash::of_folder(folder).map_err(reading(folder))?.to_string())
+    Ok(PackageHash::of_folder(folder).map_err(read_error(folder))?.to_string())
 }
 
 /// The project in the working folder.
@@ -124,7 +124,7 @@ impl<'a> Project<'a> {
 
     /// The locked denobridge providers. An entry from the other tool's registry applies only if the configuration
     /// specifies that hostname.
-    pub fn locked(&self) -> Result<Vec<Locked>, HostError> {
+    pub fn locked_providers(&self) -> Result<Vec<LockedProvider>, HostError> {
         let other = if self.tool == Tool::Opentofu { TERRAFORM_REGISTRY } else { OPENTOFU_REGISTRY };
         let mut providers = self.lock_file()?.providers;
         providers.retain(|locked| locked.address.hostname != other || self.mentions(&locked.address.to_string()));
@@ -137,7 +137,7 @@ impl<'a> Project<'a> {
 
     /// Resolves the locked providers, and those that the root module requires but the lock file does not list yet.
     pub fn selections(&self) -> Result<Vec<Selection>, HostError> {
-        let locked = self.locked()?;
+        let locked = self.locked_providers()?;
         let go = go_address(self.tool);
         let short = self.mentions(&format!("{}/{}", go.namespace, go.provider_type)).then_some(go);
         let full = [local_address(), go_address(Tool::Terraform), go_address(Tool::Opentofu)];
@@ -153,7 +153,7 @@ impl<'a> Project<'a> {
     }
 
     /// Resolves one provider.
-    pub fn select(&self, address: &ProviderAddress, locked: Option<&Locked>) -> Result<Selection, HostError> {
+    pub fn select(&self, address: &ProviderAddress, locked: Option<&LockedProvider>) -> Result<Selection, HostError> {
         let plugin = locked.map_or_else(|| address.to_string(), |locked| format!("{address} {}", locked.version));
         let (outcome, overridden_by) = if self.is_attached(address) {
             (Outcome::Attaches, Some("TF_REATTACH_PROVIDERS".to_owned()))
@@ -161,7 +161,7 @@ impl<'a> Project<'a> {
             let setting = format!("dev_overrides in {}", self.search.installation_file().unwrap_or_default());
             (Outcome::of(executable_in(folder), self.machine)?, Some(setting))
         } else {
-            (locked.map_or(Ok(Outcome::NotInstalled), |locked| self.installed(locked))?, None)
+            (locked.map_or(Ok(Outcome::NotInstalled), |locked| self.check_installed(locked))?, None)
         };
         Ok(Selection { plugin, outcome, overridden_by })
     }
@@ -172,7 +172,7 @@ impl<'a> Project<'a> {
         value.is_some_and(|value| sources.iter().any(|source| value.contains(&format!("\"{source}\""))))
     }
 
-    fn installed(&self, locked: &Locked) -> Result<Outcome, HostError> {
+    fn check_installed(&self, locked: &LockedProvider) -> Result<Outcome, HostError> {
         let package = package_folder(&self.data_folder().join("providers"), locked);
         let outcome = Outcome::of(executable_in(&package), self.machine)?;
         let is_checked = outcome != Outcome::NotInstalled && !locked.hashes.is_empty();

@@ -11,9 +11,9 @@ use denobridge_process::shell::Shell;
 use semver::Version;
 use thiserror::Error;
 
-use super::hosts::{HostError, Machine, Tool, writing};
-use super::placement::{Placed, place};
-use super::tell;
+use super::hosts::{HostError, Machine, Tool, write_error};
+use super::placement::{Placement, place};
+use super::print_outcome;
 use crate::identity::VERSION;
 
 /// Arguments of `denobridge install`.
@@ -43,7 +43,7 @@ enum InstallError {
 
 /// Installs the plugin and prints the next steps. Exits with 1 on failure.
 pub fn run(arguments: &Arguments) -> ExitCode {
-    tell(install(arguments, &Machine::this()))
+    print_outcome(install(arguments, &Machine::current()))
 }
 
 fn install(arguments: &Arguments, machine: &Machine) -> Result<String, InstallError> {
@@ -64,12 +64,12 @@ pub(super) fn parse_version(text: &str) -> Result<Version, &'static str> {
 /// Installs the executable at `file`. Returns a line for the report.
 fn install_file(machine: &Machine, file: &Path, copy: bool) -> Result<String, HostError> {
     let program = machine.program()?;
-    let placed = place(program, file, copy).map_err(writing(file))?;
+    let placed = place(program, file, copy).map_err(write_error(file))?;
     let (file, program) = (file.display(), program.display());
     Ok(match placed {
-        Placed::Linked => format!("linked {file}\n    to {program}\n"),
-        Placed::Copied => format!("copied {program}\n    to {file}\n"),
-        Placed::AlreadyThere => format!("{file} is already installed\n"),
+        Placement::Linked => format!("linked {file}\n    to {program}\n"),
+        Placement::Copied => format!("copied {program}\n    to {file}\n"),
+        Placement::Unchanged => format!("{file} is already installed\n"),
     })
 }
 
@@ -96,7 +96,7 @@ mod tests {
     #[test]
     fn serves_only_earlier_pulumi_plugin_versions() {
         let folder = tempfile::tempdir().unwrap();
-        let (machine, plugins) = (Machine::at(folder.path()), folder.path().join(".pulumi/plugins"));
+        let (machine, plugins) = (Machine::with_home(folder.path()), folder.path().join(".pulumi/plugins"));
         std::fs::create_dir_all(plugins.join("resource-denobridge-v70.0.0")).unwrap();
         let project = "packages: { a: denobridge@80.0.0, b: denobridge@100.0.0 }";
         std::fs::write(folder.path().join("Pulumi.yaml"), project).unwrap();
@@ -110,7 +110,7 @@ mod tests {
     #[test]
     fn reports_hidden_mirror() {
         let folder = tempfile::tempdir().unwrap();
-        let mut machine = Machine::at(folder.path());
+        let mut machine = Machine::with_home(folder.path());
         machine.variables.insert("TF_CLI_CONFIG_FILE".to_owned(), "cli.tfrc".into());
         let mirror = crate::cli::hosts::terraform::user_mirror(&machine).unwrap();
         for (method, warns) in
@@ -124,7 +124,7 @@ mod tests {
     #[test]
     fn fails_without_home_folder() {
         let folder = tempfile::tempdir().unwrap();
-        let machine = Machine { variables: [].into(), account_home: None, ..Machine::at(folder.path()) };
+        let machine = Machine { variables: [].into(), account_home: None, ..Machine::with_home(folder.path()) };
         let error = install(&arguments(Tool::Pulumi), &machine).unwrap_err();
         assert!(error.to_string().ends_with("hint: set PULUMI_HOME"), "{error}");
     }

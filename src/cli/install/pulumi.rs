@@ -3,7 +3,7 @@
 //! SDKs, `Pulumi.yaml` and stacks record the exact plugin version, and Pulumi accepts no other. denobridge is backward
 //! compatible, so it installs itself under the earlier versions too.
 
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 
 use super::{Arguments, install_file, uninstall_hint};
@@ -52,7 +52,7 @@ pub(super) fn install(
     warnings.extend(conflict.map(|error| format!("warning: {error}\n")));
     let selection = select(machine, project.as_ref(), PROVIDER_NAME, Some(current)).ok();
     let shadowing =
-        selection.filter(|one| one.overridden_by.is_some() && !matches!(one.outcome, Outcome::Runs(Build::This, _)));
+        selection.filter(|one| one.overridden_by.is_some() && !matches!(one.outcome, Outcome::Runs(Build::Current, _)));
     warnings.extend(shadowing.map(|selection| format!("warning: {selection}\n")));
     Ok(report + &uninstall_hint(folders.iter().map(AsRef::as_ref)) + NEXT_STEPS + &warnings)
 }

@@ -14,7 +14,7 @@ use denobridge_process::shell;
 use thiserror::Error;
 
 use super::events::{Event, Events, EventsError};
-use super::{Check, show};
+use super::{CheckArguments, display};
 use crate::identity::VERSION;
 use crate::integrations::ProcessLauncher;
 use denobridge_process::children::Watcher;
@@ -25,16 +25,16 @@ pub(super) enum CheckError {
     #[error("{0}")]
     Configuration(#[from] ConfigurationErrors),
     #[error("{0}")]
-    Several(#[from] SeveralFiles),
+    MultipleFiles(#[from] SeveralFiles),
     #[error("no integration configuration file found\nhint: pass the path to a file, or create integrations.toml")]
-    Nothing,
+    NotFound,
     #[error(
         "found {file}, but automatically discovered files are not trusted to start programs\n\
          hint: run `denobridge integrations check {argument}`, set {VARIABLE} or {GATE}=1, or pass `--no-start` to \
          only validate the file",
         argument = shell::quote_path(Path::new(file))
     )]
-    Gated { file: String },
+    Untrusted { file: String },
     #[error("{0}")]
     Events(#[from] EventsError),
     #[error("unknown integration {name:?}, expected one of: {known}")]
@@ -42,48 +42,48 @@ pub(super) enum CheckError {
 }
 
 /// Returns whether every integration responded.
-pub(super) async fn run(arguments: &Check) -> Result<bool, CheckError> {
+pub(super) async fn run(arguments: &CheckArguments) -> Result<bool, CheckError> {
     let file = match &arguments.file {
         Some(file) => file.clone(),
-        None => found(arguments.no_start)?,
+        None => locate_configuration(arguments.no_start)?,
     };
     let configuration = Configuration::read(&file)?;
-    println!("{}: {}", file.display(), show::count(configuration.integrations.len()));
-    let chosen = chosen(&configuration, &arguments.only)?;
+    println!("{}: {}", file.display(), display::count(configuration.integrations.len()));
+    let chosen = select_integrations(&configuration, &arguments.only)?;
     if arguments.no_start {
-        chosen.iter().for_each(|integration| print!("{}", show::integration(integration)));
+        chosen.iter().for_each(|integration| print!("{}", display::integration(integration)));
         return Ok(true);
     }
     let events = match &arguments.events {
         Some(path) => Events::read(path)?,
-        None => Events::sampled(),
+        None => Events::samples(),
     };
     let mut is_well = true;
     for integration in chosen {
-        print!("\n{}", show::integration(&integration));
-        is_well &= ask(integration, &events).await;
+        print!("\n{}", display::integration(&integration));
+        is_well &= check_integration(integration, &events).await;
     }
     Ok(is_well)
 }
 
 /// Locates the configuration file. As in a run, a discovered file is untrusted, but it can still be validated.
-fn found(only_looks: bool) -> Result<PathBuf, CheckError> {
+fn locate_configuration(only_looks: bool) -> Result<PathBuf, CheckError> {
     let variable = |name: &str| std::env::var_os(name);
     let working_directory = std::env::current_dir().unwrap_or_default();
     let shorter = |file: PathBuf| file.strip_prefix(&working_directory).map(Path::to_path_buf).unwrap_or(file);
     let search = Search { variable: &variable, named: None, working_directory: &working_directory };
     match search.find()? {
-        Discovery::Nothing => Err(CheckError::Nothing),
+        Discovery::Nothing => Err(CheckError::NotFound),
         Discovery::File(file) => Ok(shorter(file)),
         Discovery::Gated(file) if only_looks => {
             println!("This file is not enabled. To enable it, set {VARIABLE} to its path, or set {GATE}=1.");
             Ok(shorter(file))
         }
-        Discovery::Gated(file) => Err(CheckError::Gated { file: shorter(file).display().to_string() }),
+        Discovery::Gated(file) => Err(CheckError::Untrusted { file: shorter(file).display().to_string() }),
     }
 }
 
-fn chosen(configuration: &Configuration, only: &[String]) -> Result<Vec<Arc<Integration>>, CheckError> {
+fn select_integrations(configuration: &Configuration, only: &[String]) -> Result<Vec<Arc<Integration>>, CheckError> {
     let is_there = |name: &&String| configuration.integrations.iter().any(|one| *one.name == ***name);
     if let Some(name) = only.iter().find(|name| !is_there(name)) {
         let known: Vec<&str> = configuration.integrations.iter().map(|one| &*one.name).collect();
@@ -95,13 +95,14 @@ fn chosen(configuration: &Configuration, only: &[String]) -> Result<Vec<Arc<Inte
 
 /// Starts an integration, sends it each matching event in order, and prints the results. Returns whether every call got a
 /// response.
-async fn ask(integration: Arc<Integration>, events: &Events) -> bool {
+async fn check_integration(integration: Arc<Integration>, events: &Events) -> bool {
     let Some(first) = events.all.first() else { return true };
-    let log = Arc::new(StandardError);
+    let log = Arc::new(StderrSink);
     let launcher = Arc::new(ProcessLauncher::new(Watcher::shared()));
-    let client = Client::new(Arc::clone(&integration), launcher, hello(&integration, first), Limits::default(), log);
+    let client =
+        Client::new(Arc::clone(&integration), launcher, initialize_params(&integration, first), Limits::default(), log);
     let is_well = match client.start().await {
-        Ok(()) => ask_about(&client, events).await,
+        Ok(()) => send_events(&client, events).await,
         Err(failure) => {
             println!("  failed to start: {failure}");
             false
@@ -113,7 +114,7 @@ async fn ask(integration: Arc<Integration>, events: &Events) -> bool {
 }
 
 /// Sends the events to a running integration.
-async fn ask_about(client: &Client, events: &Events) -> bool {
+async fn send_events(client: &Client, events: &Events) -> bool {
     if let Some(denial) = client.unenforceable().await {
         println!("  error: {}", process::lines(&denial).join("\n  "));
         return false;
@@ -134,10 +135,10 @@ async fn ask_about(client: &Client, events: &Events) -> bool {
         };
         asked += 1;
         match outcome {
-            Ok(result) => print!("{}", show::result(event, &result)),
+            Ok(result) => print!("{}", display::result(event, &result)),
             Err(failure) => {
                 is_well = false;
-                print!("{}", show::line(event, &format!("error: {failure}")));
+                print!("{}", display::line(event, &format!("error: {failure}")));
                 if failure.is_lasting() {
                     break;
                 }
@@ -145,13 +146,13 @@ async fn ask_about(client: &Client, events: &Events) -> bool {
         }
     }
     if asked == 0 {
-        println!("  initialized, but no hooks were called: {}", events.why_none(integration, fit));
+        println!("  initialized, but no hooks were called: {}", events.explain_no_events(integration, fit));
     }
     is_well
 }
 
 /// Builds the `initialize` params.
-fn hello(integration: &Integration, first: &Event) -> Initialize {
+fn initialize_params(integration: &Integration, first: &Event) -> Initialize {
     let run = first.about.run.clone();
     let kind = run.host;
     let name = match kind {
@@ -169,9 +170,9 @@ fn hello(integration: &Integration, first: &Event) -> Initialize {
 }
 
 /// Writes integration logs to stderr.
-struct StandardError;
+struct StderrSink;
 
-impl LogSink for StandardError {
+impl LogSink for StderrSink {
     fn enabled(&self, level: LogLevel) -> bool {
         level >= LogLevel::Info
     }

@@ -25,14 +25,14 @@ pub(super) struct Event {
     pub(super) hook: Hook,
     /// The serialized params, sent unchanged.
     pub(super) params: Arc<str>,
-    pub(super) about: About,
+    pub(super) about: EventSummary,
     /// The event's label in the report, if any.
     label: Option<String>,
 }
 
 /// The fields needed to filter and display an event.
 #[derive(Debug, Deserialize)]
-pub(super) struct About {
+pub(super) struct EventSummary {
     pub(super) run: Run,
     pub(super) resource: Option<protocol::Resource>,
     pub(super) action: Option<Action>,
@@ -71,13 +71,13 @@ impl Events {
     }
 
     /// One event of every hook.
-    pub(super) fn sampled() -> Self {
-        let event = |(hook, event): (Hook, protocol::Event)| Event::of(hook, None, &event.params()).ok();
+    pub(super) fn samples() -> Self {
+        let event = |(hook, event): (Hook, protocol::Event)| Event::from_params(hook, None, &event.params()).ok();
         Self { all: samples().into_iter().filter_map(event).collect(), are_recorded: false }
     }
 
     /// Explains why an integration received no events. `fit` is the number of events in its scope.
-    pub(super) fn why_none(&self, integration: &Integration, fit: usize) -> String {
+    pub(super) fn explain_no_events(&self, integration: &Integration, fit: usize) -> String {
         let what = if self.are_recorded { "event" } else { "sample" };
         if fit > 0 {
             return format!("no {what} matches the integration's hooks and filters");
@@ -111,7 +111,7 @@ fn read_line(text: &[u8]) -> Result<Option<Event>, String> {
         .ok_or_else(|| format!("unknown hook {name:?} (see docs/reference/integration-protocol.md)"))?;
     let label = line.get("subject").and_then(Json::as_str).map(str::to_owned);
     let params = line.get("params").unwrap_or(&Json::Null);
-    Event::of(hook, label, params).map(Some).map_err(|()| {
+    Event::from_params(hook, label, params).map(Some).map_err(|()| {
         format!(
             "invalid `params` for {name}: {} (see docs/reference/integration-protocol.schema.json)",
             if params.get("run").is_none() {
@@ -125,8 +125,8 @@ fn read_line(text: &[u8]) -> Result<Option<Event>, String> {
 
 impl Event {
     /// Fails if `params` lacks the fields common to all events.
-    fn of(hook: Hook, label: Option<String>, params: &Json) -> Result<Self, ()> {
-        let about = About::deserialize(params).map_err(drop)?;
+    fn from_params(hook: Hook, label: Option<String>, params: &Json) -> Result<Self, ()> {
+        let about = EventSummary::deserialize(params).map_err(drop)?;
         Ok(Self { hook, params: params.to_string().into(), about, label })
     }
 

@@ -1,8 +1,8 @@
 //! `denobridge integrations`: tests integrations without running Terraform or Pulumi.
 
 mod check;
+mod display;
 mod events;
-mod show;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -19,12 +19,12 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Validate a configuration file and test its integrations with sample or recorded events.
-    Check(Check),
+    Check(CheckArguments),
 }
 
 /// Arguments of `denobridge integrations check`.
 #[derive(Debug, Args)]
-struct Check {
+struct CheckArguments {
     /// The integration configuration file. Defaults to DENOBRIDGE_INTEGRATIONS or the nearest discovered file.
     file: Option<PathBuf>,
     /// Replay the events from a run report (RUN.jsonl) instead of sending samples.

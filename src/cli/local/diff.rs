@@ -6,11 +6,11 @@ use std::sync::Arc;
 use denobridge_core::cty::{Path, PathStep, Value, ValueKind};
 use denobridge_core::planning::same_value;
 
-use super::show;
+use super::display;
 
 /// One changed attribute.
 #[derive(Debug, PartialEq)]
-pub struct Part {
+pub struct AttributeChange {
     /// `+`, `-` or `~`.
     pub sign: char,
     /// The attribute path.
@@ -21,7 +21,7 @@ pub struct Part {
     pub after: String,
 }
 
-impl Part {
+impl AttributeChange {
     /// The added or removed value, or `before -> after`.
     pub fn text(&self) -> String {
         match self.sign {
@@ -34,13 +34,13 @@ impl Part {
 
 /// The differences between two values, sorted by name. Null counts as absent. Sensitive values are compared but never
 /// shown.
-pub fn parts(before: &Value, after: &Value) -> Vec<Part> {
+pub fn attribute_changes(before: &Value, after: &Value) -> Vec<AttributeChange> {
     let mut found = Vec::new();
     compare(before, after, &mut Path::root(), &mut found);
     found
 }
 
-fn compare(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<Part>) {
+fn compare(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<AttributeChange>) {
     if same_value(before, after) || (before.is_null() && after.is_null()) {
         return;
     }
@@ -49,7 +49,7 @@ fn compare(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<Part>
         let null = Value::null(denobridge_core::cty::Type::Dynamic);
         for step in steps {
             path.push(step.clone());
-            compare(part(before, &step).unwrap_or(&null), part(after, &step).unwrap_or(&null), path, found);
+            compare(child_at(before, &step).unwrap_or(&null), child_at(after, &step).unwrap_or(&null), path, found);
             path.pop();
         }
         return;
@@ -59,7 +59,12 @@ fn compare(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<Part>
         (_, true) => '-',
         _ => '~',
     };
-    found.push(Part { sign, path: path.clone(), before: show::value(before), after: show::value(after) });
+    found.push(AttributeChange {
+        sign,
+        path: path.clone(),
+        before: display::value(before),
+        after: display::value(after),
+    });
 }
 
 /// The path steps to the children of two values, if they can be compared individually. An added or removed object is
@@ -70,23 +75,23 @@ fn common_steps(before: &Value, after: &Value) -> Option<Vec<PathStep>> {
             let names: BTreeSet<Arc<str>> = before.into_iter().chain(after).collect();
             Some(names.into_iter().map(PathStep::Attribute).collect())
         }
-        (Some(Steps::Counted(before)), Some(Steps::Counted(after))) => Some(counted(before.max(after))),
-        (Some(Steps::Named(names)), None) if after.is_null() && !names.is_empty() => Some(named(names)),
-        (None, Some(Steps::Named(names))) if before.is_null() && !names.is_empty() => Some(named(names)),
+        (Some(Steps::Indexed(before)), Some(Steps::Indexed(after))) => Some(indexed_steps(before.max(after))),
+        (Some(Steps::Named(names)), None) if after.is_null() && !names.is_empty() => Some(named_steps(names)),
+        (None, Some(Steps::Named(names))) if before.is_null() && !names.is_empty() => Some(named_steps(names)),
         _ => None,
     }
 }
 
 enum Steps {
     Named(Vec<Arc<str>>),
-    Counted(usize),
+    Indexed(usize),
 }
 
-fn named(names: Vec<Arc<str>>) -> Vec<PathStep> {
+fn named_steps(names: Vec<Arc<str>>) -> Vec<PathStep> {
     names.into_iter().map(PathStep::Attribute).collect()
 }
 
-fn counted(length: usize) -> Vec<PathStep> {
+fn indexed_steps(length: usize) -> Vec<PathStep> {
     (0..i64::try_from(length).unwrap_or(i64::MAX)).map(PathStep::Index).collect()
 }
 
@@ -95,12 +100,12 @@ fn steps(value: &Value) -> Option<Steps> {
         ValueKind::Object(entries) | ValueKind::Map(_, entries) => {
             Some(Steps::Named(entries.keys().cloned().collect()))
         }
-        ValueKind::List(_, items) | ValueKind::Tuple(items) => Some(Steps::Counted(items.len())),
+        ValueKind::List(_, items) | ValueKind::Tuple(items) => Some(Steps::Indexed(items.len())),
         _ => None,
     }
 }
 
-fn part<'v>(value: &'v Value, step: &PathStep) -> Option<&'v Value> {
+fn child_at<'v>(value: &'v Value, step: &PathStep) -> Option<&'v Value> {
     match step {
         PathStep::Attribute(name) => value.as_entries()?.get(name),
         step => value.step(step),
@@ -113,7 +118,10 @@ mod tests {
     use denobridge_core::cty::{Marks, Type};
 
     fn lines(before: &Value, after: &Value) -> Vec<String> {
-        parts(before, after).iter().map(|part| format!("{} {} = {}", part.sign, part.path, part.text())).collect()
+        attribute_changes(before, after)
+            .iter()
+            .map(|part| format!("{} {} = {}", part.sign, part.path, part.text()))
+            .collect()
     }
 
     fn state(id: Value, props: Value) -> Value {

@@ -18,13 +18,13 @@ impl<'p> Findings<'p> {
         Self { printer, failures: Vec::new(), warnings: 0 }
     }
 
-    pub fn failed(&self) -> bool {
+    pub fn has_failed(&self) -> bool {
         !self.failures.is_empty()
     }
 
     /// Records a failure that has no diagnostic.
     pub fn fail(&mut self, step: &str, reason: &str) {
-        self.printer.bad(reason);
+        self.printer.failure(reason);
         self.failures.push(step.to_owned());
     }
 
@@ -50,7 +50,7 @@ impl<'p> Findings<'p> {
     }
 
     /// Prints the summary and returns whether the run succeeded.
-    pub fn verdict(mut self, good: &str) -> bool {
+    pub fn print_summary(mut self, good: &str) -> bool {
         self.failures.dedup();
         self.printer.blank();
         let warnings = match self.warnings {
@@ -59,10 +59,10 @@ impl<'p> Findings<'p> {
             count => format!(" ({count} warnings)"),
         };
         if self.failures.is_empty() {
-            self.printer.good(&format!("{good}{warnings}"));
+            self.printer.success(&format!("{good}{warnings}"));
             return true;
         }
-        self.printer.bad(&format!("failed: {}{warnings}", self.failures.join(", ")));
+        self.printer.failure(&format!("failed: {}{warnings}", self.failures.join(", ")));
         false
     }
 }

@@ -1,6 +1,7 @@
 //! Runs scripts in the framework's embedded host, without Terraform or Pulumi. Shared by `try` and `check`.
 
 mod diff;
+pub mod display;
 pub mod findings;
 pub mod input;
 pub mod interrupt;
@@ -9,7 +10,6 @@ pub mod package;
 pub mod permissions;
 pub mod printer;
 mod redactor;
-pub mod show;
 pub mod style;
 
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub enum Failure {
 impl Failure {
     pub fn print(&self, printer: &Printer) {
         match self {
-            Self::Message(message) => printer.bad(message),
+            Self::Message(message) => printer.failure(message),
             Self::Diagnostics(diagnostics) => printer.diagnostics(diagnostics),
         }
     }

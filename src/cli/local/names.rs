@@ -99,7 +99,7 @@ pub fn script_path(block: &Block, path: &Path) -> Path {
 }
 
 /// The attributes of `object` that the script declares and `wanted` accepts.
-pub fn declared(block: &Block, object: &Value, wanted: impl Fn(&Attribute) -> bool) -> Value {
+pub fn declared_attributes(block: &Block, object: &Value, wanted: impl Fn(&Attribute) -> bool) -> Value {
     let attributes = block.attributes.iter().filter(|attribute| script_name(attribute).is_some() && wanted(attribute));
     Value::object(
         attributes

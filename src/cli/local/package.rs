@@ -7,13 +7,13 @@ use denobridge_core::Provider;
 use denobridge_deno::program::Search;
 use denobridge_deno::{DenoSource, ScriptError, ScriptErrorKind};
 use denobridge_framework::host::Host;
-use denobridge_scripts::scripted::{Owner, Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{HintProvider, Runtime, ScriptedOptions};
 use serde_json::{Value as Json, json};
 
 use super::printer::Printer;
 use super::{Failure, input, names};
-use crate::typed::folder::{self, MANIFEST};
-use crate::typed::{self, Collector, CollectorOptions, ScriptPackage};
+use crate::script_package::folder::{self, MANIFEST};
+use crate::script_package::{self, Collector, CollectorOptions, ScriptPackage};
 
 /// The nearest directory above `script` that has a manifest.
 pub fn package_root(script: &Path) -> Option<PathBuf> {
@@ -71,9 +71,9 @@ impl Settings {
         runtime: &Runtime,
         hint: PermissionHint,
     ) -> Result<Arc<dyn Provider>, String> {
-        let runtime = runtime.advised_by(Arc::new(hint));
+        let runtime = runtime.with_hints(Arc::new(hint));
         let options = ScriptedOptions { runtime, deno: self.deno.as_ref().map(Into::into) };
-        typed::provider(package, options).map_err(|error| error.to_string())
+        script_package::provider(package, options).map_err(|error| error.to_string())
     }
 
     /// Configures the provider of a package. `permissions` is the provider attribute of that name.
@@ -98,8 +98,8 @@ impl Settings {
 #[derive(Clone, Copy)]
 pub struct PermissionHint(pub fn(&str) -> String);
 
-impl Owner for PermissionHint {
-    fn advice(&self, error: &ScriptError) -> Option<String> {
+impl HintProvider for PermissionHint {
+    fn hint(&self, error: &ScriptError) -> Option<String> {
         let ScriptErrorKind::PermissionDenied { denied, .. } = &error.kind else { return None };
         Some(self.0(&denied.allow_entry()))
     }

@@ -59,15 +59,15 @@ fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
 mod tests {
     use super::*;
 
-    fn parsed(list: &str) -> Result<Vec<String>, String> {
+    fn parse_list(list: &str) -> Result<Vec<String>, String> {
         parse("--allow", &[list.to_owned()])
     }
 
     #[test]
     fn commas_separate_permissions_and_values() {
-        assert_eq!(parsed("read,write").unwrap(), ["read", "write"]);
+        assert_eq!(parse_list("read,write").unwrap(), ["read", "write"]);
         assert_eq!(
-            parsed("read,net=example.com,deno.land:443,env=HOME").unwrap(),
+            parse_list("read,net=example.com,deno.land:443,env=HOME").unwrap(),
             ["read", "net=example.com,deno.land:443", "env=HOME"]
         );
         assert_eq!(parse("--deny", &["read".into(), "net".into()]).unwrap(), ["read", "net"]);
@@ -75,8 +75,8 @@ mod tests {
 
     #[test]
     fn rejects_unknown_names() {
-        assert!(parsed("wrte").unwrap_err().contains("\"wrte\" is not a Deno permission; expected one of: read"));
-        assert!(parsed("all").unwrap_err().contains("--allow-all"));
-        assert!(parsed("read,/tmp").is_err(), "read has no values here");
+        assert!(parse_list("wrte").unwrap_err().contains("\"wrte\" is not a Deno permission; expected one of: read"));
+        assert!(parse_list("all").unwrap_err().contains("--allow-all"));
+        assert!(parse_list("read,/tmp").is_err(), "read has no values here");
     }
 }

@@ -7,13 +7,13 @@ use denobridge_core::cty::Value;
 use denobridge_core::diagnostics::{Diagnostic, Diagnostics, Severity};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{Exchange, Observer, Plan, ResourceHost};
-use denobridge_scripts::scripted::traffic;
+use denobridge_scripts::generic::traffic;
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value as Json;
 
 use super::redactor::Redactor;
 use super::style::Style;
-use super::{diff, show};
+use super::{diff, display};
 
 /// How much a [`Printer`] shows. Each level includes the previous one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,11 +52,11 @@ impl Printer {
 
     /// Formats a value, also redacting secrets that were copied into its unmarked parts.
     pub fn value(&self, value: &Value) -> String {
-        show::cut(&self.redacted(&show::whole(value)))
+        display::truncate(&self.redacted(&display::full_value(value)))
     }
 
     /// Also writes requests and responses to `record`, in the format of `TF_LOG=JSON`.
-    pub fn recording_to(self, record: Box<dyn Write + Send>) -> Self {
+    pub fn with_recording(self, record: Box<dyn Write + Send>) -> Self {
         Self { record: Some(Mutex::new(record)), ..self }
     }
 
@@ -97,11 +97,11 @@ impl Printer {
         self.line(&format!("  {text}"));
     }
 
-    pub fn good(&self, text: &str) {
+    pub fn success(&self, text: &str) {
         self.line(&self.style.green(&format!("✓ {text}")));
     }
 
-    pub fn bad(&self, text: &str) {
+    pub fn failure(&self, text: &str) {
         self.line(&self.style.red(&format!("✗ {text}")));
     }
 
@@ -122,7 +122,7 @@ impl Printer {
 
     /// Prints the differences between two marked values.
     pub fn changes(&self, before: &Value, after: &Value, replacing: &[denobridge_core::cty::Path]) {
-        for part in diff::parts(before, after) {
+        for part in diff::attribute_changes(before, after) {
             let forces = replacing.iter().any(|path| part.path.steps().starts_with(path.steps()));
             let comment = if forces { "  # forces replacement" } else { "" };
             let text = format!("  {} {} = {}{comment}", part.sign, part.path, part.text());
@@ -135,8 +135,8 @@ impl Printer {
     }
 
     /// Prints the values that were unknown in the plan.
-    pub fn learned(&self, planned: &Value, actual: &Value) {
-        for part in diff::parts(planned, actual).iter().filter(|part| part.sign != '-') {
+    pub fn resolved_unknowns(&self, planned: &Value, actual: &Value) {
+        for part in diff::attribute_changes(planned, actual).iter().filter(|part| part.sign != '-') {
             self.line(&format!("    {} = {}", part.path, part.after));
         }
     }
@@ -172,36 +172,36 @@ impl Printer {
         let values: Vec<String> = fields.iter().map(redact).collect();
         let fields: Vec<_> = fields.iter().zip(&values).map(|((name, _), value)| (*name, value.as_str())).collect();
         self.record(message, &fields);
-        if let Some(line) = traffic::Line::read(message, &fields) {
+        if let Some(line) = traffic::TrafficLine::parse(message, &fields) {
             self.traffic(line);
         }
     }
 
-    fn traffic(&self, message: traffic::Line<'_>) {
+    fn traffic(&self, message: traffic::TrafficLine<'_>) {
         match message {
-            traffic::Line::Call { method, params } => {
-                self.block(&format!("  → {method} "), &show::json(params), |line| self.style.cyan(line));
+            traffic::TrafficLine::Call { method, params } => {
+                self.block(&format!("  → {method} "), &display::json(params), |line| self.style.cyan(line));
             }
-            traffic::Line::Progress { told, .. } => {
+            traffic::TrafficLine::Progress { told, .. } => {
                 self.line(&self.style.dim(&format!("  … {}", told.trim_end())));
             }
-            traffic::Line::Answer { result, milliseconds, .. } => {
-                self.block("  ← ", &format!("{} {}", show::json(result), took(milliseconds)), |line| {
+            traffic::TrafficLine::Response { result, milliseconds, .. } => {
+                self.block("  ← ", &format!("{} {}", display::json(result), format_duration(milliseconds)), |line| {
                     self.style.cyan(line)
                 });
             }
-            traffic::Line::Absent { method } => {
+            traffic::TrafficLine::Unimplemented { method } => {
                 self.line(&self.style.dim(&format!("  · {method} is not implemented (optional)")));
             }
-            traffic::Line::Failure { method, error, milliseconds } => {
+            traffic::TrafficLine::Failure { method, error, milliseconds } => {
                 let first = error.lines().next().unwrap_or_default();
-                self.line(&self.style.red(&format!("  ✗ {method}: {first} {}", took(milliseconds))));
+                self.line(&self.style.red(&format!("  ✗ {method}: {first} {}", format_duration(milliseconds))));
             }
         }
     }
 }
 
-fn took(milliseconds: &str) -> String {
+fn format_duration(milliseconds: &str) -> String {
     format!("({milliseconds} ms)")
 }
 
@@ -227,7 +227,7 @@ impl LogSink for Printer {
 
 impl Observer for Printer {
     fn asking(&self, exchange: &Exchange) {
-        exchange.sent.iter().for_each(|(_, value)| self.redactor().learn(value));
+        exchange.sent.iter().for_each(|(_, value)| self.redactor().record_secrets(value));
         if self.verbosity < Verbosity::Protocol {
             return;
         }
@@ -238,14 +238,14 @@ impl Observer for Printer {
     }
 
     fn answered(&self, exchange: &Exchange) {
-        exchange.received.iter().for_each(|(_, value)| self.redactor().learn(value));
+        exchange.received.iter().for_each(|(_, value)| self.redactor().record_secrets(value));
         if self.verbosity < Verbosity::Protocol {
             return;
         }
         self.line(&self.style.dim(&format!(
             "  « {} {}",
             exchange.procedure,
-            took(&exchange.duration.as_millis().to_string())
+            format_duration(&exchange.duration.as_millis().to_string())
         )));
         for (name, value) in &exchange.received {
             self.line(&self.style.dim(&format!("      {name}: {}", self.value(value))));

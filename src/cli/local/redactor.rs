@@ -19,7 +19,7 @@ impl Redactor {
     }
 
     /// Records the marked parts of a value.
-    pub fn learn(&mut self, value: &Value) {
+    pub fn record_secrets(&mut self, value: &Value) {
         if self.is_active {
             self.secrets.add_marked(value);
         }

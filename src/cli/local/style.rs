@@ -15,7 +15,7 @@ impl Style {
     pub const PLAIN: Self = Self { on: false };
 
     /// Enables colours if stdout supports them, honouring `NO_COLOR` and `CLICOLOR`.
-    pub fn of_standard_output() -> Self {
+    pub fn for_stdout() -> Self {
         Self { on: AutoStream::choice(&std::io::stdout()) != ColorChoice::Never }
     }
 

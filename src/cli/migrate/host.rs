@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use denobridge_core::Call;
 use denobridge_migrate::{Error, Host, Result};
 use denobridge_pulumi::{PackageSource as _, Parameter, ServedPackage};
-use denobridge_scripts::scripted::{PROVIDER_NAME, Runtime};
+use denobridge_scripts::generic::{PROVIDER_NAME, Runtime};
 use parking_lot::Mutex;
 
 use crate::bridged::{Bridge, PluginIdentity};
@@ -17,7 +17,7 @@ use crate::cli::hosts::terraform::{data_folder, package_folder};
 use crate::cli::hosts::{Machine, pulumi};
 use crate::packages::{Packages, Unparameterized, VERSION};
 use crate::plugins::embedded;
-use crate::typed::{LivePackage, ScriptPackages};
+use crate::script_package::{LivePackage, ScriptPackages};
 
 /// Owns the processes of the loaded packages. Integrations are not started, because nothing is planned or applied.
 #[derive(Default)]
@@ -36,7 +36,7 @@ impl Plugins {
 }
 
 fn machine_in(folder: &Path) -> Machine {
-    Machine { working_folder: folder.to_owned(), ..Machine::this() }
+    Machine { working_folder: folder.to_owned(), ..Machine::current() }
 }
 
 #[async_trait]
@@ -59,7 +59,7 @@ impl Host for Plugins {
             return Ok(None);
         };
         let installed = package_folder(&data_folder(&machine_in(folder)).join("providers"), locked);
-        Ok(Some(match LivePackage::in_folder(&installed, name).map_err(Error::new)? {
+        Ok(Some(match LivePackage::from_folder(&installed, name).map_err(Error::new)? {
             Some(LivePackage { source, allow, .. }) => {
                 let allow = allow.into_iter().flat_map(|permission| ["--allow".to_owned(), permission]);
                 [source.display().to_string()].into_iter().chain(allow).collect()
@@ -70,7 +70,7 @@ impl Host for Plugins {
 
     /// Pulumi does not search `PATH` when it adds a package.
     fn require_plugin(&self) -> Result<()> {
-        let plugins = pulumi::plugins_folder(&Machine::this()).map_err(Error::new)?;
+        let plugins = pulumi::plugins_folder(&Machine::current()).map_err(Error::new)?;
         if pulumi::versions_in(&plugins, PROVIDER_NAME).is_empty() {
             return Err(Error::new(
                 "the denobridge plugin for Pulumi is not installed\nhint: run `denobridge install pulumi`",

@@ -13,7 +13,7 @@ use denobridge_process::signals::Signals;
 use self::host::Plugins;
 use super::hosts::Machine;
 use super::placement::OPENTOFU_REGISTRY;
-use super::tell;
+use super::print_outcome;
 
 /// Arguments of `denobridge migrate`.
 #[derive(Debug, Args)]
@@ -29,7 +29,7 @@ enum Direction {
     /// If the destination has no Pulumi project, this generates one.
     ToPulumi {
         #[command(flatten)]
-        common: Common,
+        common: CommonArguments,
         /// The language of a new project: yaml, python or typescript. The other languages of `pulumi convert` are untested.
         #[arg(long, default_value = "yaml")]
         language: String,
@@ -37,11 +37,11 @@ enum Direction {
     /// Move a Pulumi stack into a Terraform or OpenTofu workspace.
     ///
     /// This generates a block for each resource that the destination does not declare.
-    ToTerraform(Common),
+    ToTerraform(CommonArguments),
 }
 
 #[derive(Debug, Args)]
-struct Common {
+struct CommonArguments {
     /// The folder of the source: a Terraform root module or a Pulumi project.
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     from: PathBuf,
@@ -109,11 +109,11 @@ pub async fn run(Arguments { direction }: Arguments) -> ExitCode {
         Err(error) => Err(Error::new(format!("failed to listen for signals: {error}"))),
     };
     plugins.shutdown().await;
-    tell(outcome.map(|()| String::new()))
+    print_outcome(outcome.map(|()| String::new()))
 }
 
 async fn migrate(direction: Direction, plugins: &Plugins) -> Result<(), Error> {
-    let machine = Machine::this();
+    let machine = Machine::current();
     match direction {
         Direction::ToPulumi { common, language } => {
             let ([from, to], overrides) = (common.folders(&machine), common.overrides(&machine));
@@ -127,7 +127,7 @@ async fn migrate(direction: Direction, plugins: &Plugins) -> Result<(), Error> {
     }
 }
 
-impl Common {
+impl CommonArguments {
     fn folders(&self, machine: &Machine) -> [PathBuf; 2] {
         [&self.from, self.to.as_ref().unwrap_or(&self.from)].map(|path| absolute(machine, path))
     }
@@ -146,7 +146,7 @@ impl Common {
         };
         let packages = self.package.into_iter().map(|(name, words)| (name, words.into_iter().map(located).collect()));
         Options {
-            flavor: match self.tool.unwrap_or_else(|| detected_tool(machine, &terraform_folder)) {
+            flavor: match self.tool.unwrap_or_else(|| detect_tool(machine, &terraform_folder)) {
                 Tool::Terraform => Flavor::Terraform,
                 Tool::Opentofu => Flavor::OpenTofu,
             },
@@ -170,9 +170,9 @@ fn absolute(machine: &Machine, path: &Path) -> PathBuf {
     real.unwrap_or_else(|| without_dots(&path))
 }
 
-fn detected_tool(machine: &Machine, folder: &Path) -> Tool {
+fn detect_tool(machine: &Machine, folder: &Path) -> Tool {
     let lock_file = std::fs::read_to_string(folder.join(".terraform.lock.hcl")).unwrap_or_default();
-    let is_installed = |program| machine.on_path(program).is_some();
+    let is_installed = |program| machine.find_on_path(program).is_some();
     let prefers_opentofu = lock_file.contains("tofu init") || lock_file.contains(OPENTOFU_REGISTRY);
     if is_installed("tofu") && (prefers_opentofu || !is_installed("terraform")) {
         Tool::Opentofu

@@ -9,22 +9,22 @@ use denobridge_deno::library::{self, ALL_EXPORTS, CONFIG_MODULE, FOLDER, NAME};
 use denobridge_process::files::{without_dots, write_if_changed};
 use denobridge_process::shell;
 use denobridge_process::user_file;
-use denobridge_scripts::typed::config_type;
+use denobridge_scripts::package::config_type;
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue, CstRootNode};
 use reqwest::Url;
 
 use super::{NewError, write_error};
-use crate::typed::folder::Manifest;
+use crate::script_package::folder::Manifest;
 
 /// `denobridge new sdk`: brings the copy in `folder` and the import map up to date. Returns the report.
 pub(super) fn update(folder: &Path) -> Result<String, NewError> {
-    let report = write(folder, &files(folder, config_module(folder)?))? + &map_name(folder)?;
+    let report = write(folder, &files(folder, config_module(folder)?))? + &add_import_mapping(folder)?;
     Ok(if report.is_empty() { format!("{} is up to date\n", folder.join(FOLDER).display()) } else { report })
 }
 
 /// Writes the copy unless `folder` has one, which its scripts may rely on. Returns the report.
-pub(super) fn provide(folder: &Path) -> Result<String, NewError> {
+pub(super) fn write_if_missing(folder: &Path) -> Result<String, NewError> {
     // An invalid manifest must not prevent adding a script; it only leaves the config untyped.
     let files = files(folder, config_module(folder).unwrap_or_default());
     let copy = folder.join(FOLDER);
@@ -43,7 +43,7 @@ pub(super) fn provide(folder: &Path) -> Result<String, NewError> {
 }
 
 fn config_module(folder: &Path) -> Result<Option<String>, NewError> {
-    Ok(config_type::module(&Manifest::of_folder(folder)?)?)
+    Ok(config_type::generate_module(&Manifest::of_folder(folder)?)?)
 }
 
 /// The paths and contents of an up-to-date copy.
@@ -64,7 +64,7 @@ fn write(folder: &Path, files: &[(PathBuf, Vec<u8>)]) -> Result<String, NewError
 }
 
 /// Maps the library's name to the copy, in the import map that applies to `folder`. Returns the report.
-pub(super) fn map_name(folder: &Path) -> Result<String, NewError> {
+pub(super) fn add_import_mapping(folder: &Path) -> Result<String, NewError> {
     let folder = without_dots(&std::path::absolute(folder).map_err(write_error(folder))?);
     let imports = Imports::new(&ConfigurationFile::Discovered, Some(&folder), &modules(&folder));
     let path = map_file(&imports, &folder)?;
@@ -130,7 +130,7 @@ fn with_imports(text: &str, entries: impl Iterator<Item = (String, String)>) -> 
             continue;
         };
         let present = entry.value().and_then(|value| value.as_string_lit()?.decoded_value().ok());
-        if present.as_deref().and_then(library::module_of).is_some() {
+        if present.as_deref().and_then(library::module_for_specifier).is_some() {
             entry.set_value(CstInputValue::String(target));
         }
     }

@@ -15,9 +15,9 @@ use clap::{Args, Subcommand};
 use denobridge_deno::library::FOLDER as LIBRARY_FOLDER;
 use thiserror::Error;
 
-use super::tell;
-use crate::typed::TypedError;
-use crate::typed::folder::FolderError;
+use super::print_outcome;
+use crate::script_package::TypedError;
+use crate::script_package::folder::FolderError;
 
 /// Arguments of `denobridge new`.
 #[derive(Debug, Args)]
@@ -85,7 +85,7 @@ enum NewError {
 
 /// Writes the files and prints the next steps.
 pub fn run(arguments: &Arguments) -> ExitCode {
-    tell(create(arguments))
+    print_outcome(create(arguments))
 }
 
 fn create(Arguments { kind, dir, jsr }: &Arguments) -> Result<String, NewError> {

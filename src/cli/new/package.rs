@@ -5,7 +5,7 @@ use std::path::Path;
 use denobridge_process::shell;
 
 use super::{LIBRARY_FOLDER, NewError, check_absent, library, write};
-use crate::typed::{ScriptPackage, type_prefix};
+use crate::script_package::{ScriptPackage, type_prefix};
 
 /// Templates, in which NAME stands for the package, PREFIX for the prefix of its Terraform types and VARIABLE for that of
 /// its environment variables.
@@ -48,8 +48,8 @@ pub(super) fn create(name: &str, parent: &Path, is_rest: bool) -> Result<String,
     for (file, template) in files {
         report += &write(&folder.join(file), &fill(template))?;
     }
-    report += &library::provide(&folder)?;
-    library::map_name(&folder)?;
+    report += &library::write_if_missing(&folder)?;
+    library::add_import_mapping(&folder)?;
     Ok(format!("{report}\nGo to the package:\n\n    cd {}\n\n{}", shell::quote_path(&folder), fill(steps)))
 }
 

@@ -39,9 +39,9 @@ impl Starter {
         check_name(name)?;
         let (script, test) = (folder.join(format!("{name}.ts")), folder.join(format!("{name}_test.ts")));
         check_absent([script.clone(), test.clone()])?;
-        let mut report = library::provide(folder)?;
+        let mut report = library::write_if_missing(folder)?;
         if by_name {
-            report += &library::map_name(folder)?;
+            report += &library::add_import_mapping(folder)?;
         }
         for (path, template) in [(&script, self.script), (&test, self.test)] {
             let text = ALL_EXPORTS.iter().fold(template.replace("NAME", name), |text, export| {

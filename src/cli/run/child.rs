@@ -7,33 +7,33 @@ use std::time::{Duration, Instant};
 use super::pipe::Pipe;
 
 /// Identical signals within this interval are duplicates. It is shorter than two key presses.
-const AT_ONCE: Duration = Duration::from_millis(100);
+const DUPLICATE_WINDOW: Duration = Duration::from_millis(100);
 
 /// The command's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ended {
+pub(super) enum Termination {
     /// With this exit code.
-    With(u8),
+    Code(u8),
     /// By this signal.
-    By(i32),
+    Signal(i32),
 }
 
-impl Ended {
+impl Termination {
     /// The exit code, following shell conventions.
     pub(super) fn code(self) -> u8 {
         match self {
-            Self::With(code) => code,
-            Self::By(signal) => u8::try_from(128 + signal).unwrap_or(u8::MAX),
+            Self::Code(code) => code,
+            Self::Signal(signal) => u8::try_from(128 + signal).unwrap_or(u8::MAX),
         }
     }
 
-    fn of(status: ExitStatus) -> Self {
+    fn from_status(status: ExitStatus) -> Self {
         #[cfg(unix)]
         if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
-            return Self::By(signal);
+            return Self::Signal(signal);
         }
         // A code above 255 is still a failure.
-        Self::With(status.code().map_or(1, |code| u8::try_from(code).unwrap_or(1)))
+        Self::Code(status.code().map_or(1, |code| u8::try_from(code).unwrap_or(1)))
     }
 }
 
@@ -46,11 +46,11 @@ pub(super) async fn run(
     pipe: Option<&Pipe>,
     signals: &mut Signals,
     interrupted: impl Fn(),
-) -> io::Result<Ended> {
+) -> io::Result<Termination> {
     if let Some(pipe) = pipe {
-        pipe.given_to(&mut command)?;
+        pipe.attach(&mut command)?;
     }
-    let is_alone = stand_alone(&mut command);
+    let is_alone = isolate_process_group(&mut command);
     let mut command = tokio::process::Command::from(command);
     let mut child = command.spawn()?;
     let mut passed_on = None;
@@ -59,9 +59,9 @@ pub(super) async fn run(
             status = child.wait() => break status?,
             signal = signals.next() => {
                 interrupted();
-                if !is_same(passed_on, signal) {
+                if !is_duplicate(passed_on, signal) {
                     passed_on = Some((signal, Instant::now()));
-                    signal.pass_on(child.id(), is_alone);
+                    signal.forward(child.id(), is_alone);
                 }
             }
         }
@@ -69,19 +69,19 @@ pub(super) async fn run(
     if let Some(pipe) = pipe {
         pipe.drain().await;
     }
-    Ok(Ended::of(status))
+    Ok(Termination::from_status(status))
 }
 
 /// Detects a duplicate signal. `timeout` signals both this process and its process group.
-fn is_same(passed_on: Option<(Signal, Instant)>, signal: Signal) -> bool {
-    passed_on.is_some_and(|(last, at)| last.number == signal.number && at.elapsed() < AT_ONCE)
+fn is_duplicate(passed_on: Option<(Signal, Instant)>, signal: Signal) -> bool {
+    passed_on.is_some_and(|(last, at)| last.number == signal.number && at.elapsed() < DUPLICATE_WINDOW)
 }
 
 /// Without a terminal, gives the command its own process group and returns `true`. Tools such as `timeout` signal the whole
 /// group, and a forwarded second signal would make Terraform exit without saving state. With a terminal, the command must
 /// stay in this group to read input.
 #[cfg(unix)]
-fn stand_alone(command: &mut Command) -> bool {
+fn isolate_process_group(command: &mut Command) -> bool {
     let is_alone = std::fs::File::open("/dev/tty").is_err();
     if is_alone {
         std::os::unix::process::CommandExt::process_group(command, 0);
@@ -90,7 +90,7 @@ fn stand_alone(command: &mut Command) -> bool {
 }
 
 #[cfg(not(unix))]
-fn stand_alone(_: &mut Command) -> bool {
+fn isolate_process_group(_: &mut Command) -> bool {
     false
 }
 
@@ -105,7 +105,7 @@ struct Signal {
 
 impl Signal {
     #[cfg(unix)]
-    fn pass_on(self, child: Option<u32>, is_alone: bool) {
+    fn forward(self, child: Option<u32>, is_alone: bool) {
         let child = child.and_then(|id| i32::try_from(id).ok()).and_then(rustix::process::Pid::from_raw);
         let signal = rustix::process::Signal::from_named_raw(self.number);
         let (Some(child), Some(signal)) = (child, signal) else { return };
@@ -119,7 +119,7 @@ impl Signal {
 
     /// The console signals every attached process.
     #[cfg(not(unix))]
-    fn pass_on(self, _: Option<u32>, _: bool) {}
+    fn forward(self, _: Option<u32>, _: bool) {}
 }
 
 /// The signals to forward. Signals that `nohup` or a shell has set to ignored stay ignored.
@@ -133,10 +133,10 @@ pub(super) struct Signals {
 
 impl Signals {
     /// Awaits `work`, or drops it if a signal arrives.
-    pub(super) async fn unless<T>(&mut self, work: impl Future<Output = T>) -> Result<T, Ended> {
+    pub(super) async fn run_until_signal<T>(&mut self, work: impl Future<Output = T>) -> Result<T, Termination> {
         tokio::select! {
             biased;
-            signal = self.next() => Err(Ended::By(signal.number)),
+            signal = self.next() => Err(Termination::Signal(signal.number)),
             result = work => Ok(result),
         }
     }
@@ -145,14 +145,18 @@ impl Signals {
     ///
     /// # Errors
     /// A signal arrived.
-    pub(super) async fn during<T>(&mut self, work: impl Future<Output = T>, interrupt: impl Fn()) -> Result<T, Ended> {
+    pub(super) async fn run_interruptible<T>(
+        &mut self,
+        work: impl Future<Output = T>,
+        interrupt: impl Fn(),
+    ) -> Result<T, Termination> {
         tokio::pin!(work);
         tokio::select! {
             biased;
             signal = self.next() => {
                 interrupt();
                 work.await;
-                Err(Ended::By(signal.number))
+                Err(Termination::Signal(signal.number))
             }
             result = &mut work => Ok(result),
         }
@@ -174,7 +178,7 @@ fn is_ignored(number: i32) -> bool {
 
 /// Waits for the next signal. Never completes if the signal is ignored.
 #[cfg(unix)]
-async fn received(signals: &mut Option<tokio::signal::unix::Signal>) {
+async fn wait_for_signal(signals: &mut Option<tokio::signal::unix::Signal>) {
     match signals {
         Some(signals) => drop(signals.recv().await),
         None => std::future::pending().await,
@@ -200,10 +204,10 @@ impl Signals {
     async fn next(&mut self) -> Signal {
         use tokio::signal::unix::SignalKind;
         let (kind, is_of_a_key) = tokio::select! {
-            () = received(&mut self.interrupt) => (SignalKind::interrupt(), true),
-            () = received(&mut self.quit) => (SignalKind::quit(), true),
-            () = received(&mut self.terminate) => (SignalKind::terminate(), false),
-            () = received(&mut self.hang_up) => (SignalKind::hangup(), false),
+            () = wait_for_signal(&mut self.interrupt) => (SignalKind::interrupt(), true),
+            () = wait_for_signal(&mut self.quit) => (SignalKind::quit(), true),
+            () = wait_for_signal(&mut self.terminate) => (SignalKind::terminate(), false),
+            () = wait_for_signal(&mut self.hang_up) => (SignalKind::hangup(), false),
         };
         Signal { number: kind.as_raw_value(), is_of_a_key }
     }
@@ -228,7 +232,7 @@ impl Signals {
 mod tests {
     use super::*;
 
-    async fn run_shell(script: &str) -> io::Result<Ended> {
+    async fn run_shell(script: &str) -> io::Result<Termination> {
         let mut command = Command::new("sh");
         command.args(["-c", script]);
         run(command, None, &mut Signals::new()?, || {}).await
@@ -236,7 +240,7 @@ mod tests {
 
     #[tokio::test]
     async fn exit_code_follows_shell_conventions() {
-        assert_eq!(run_shell("exit 3").await.unwrap(), Ended::With(3));
+        assert_eq!(run_shell("exit 3").await.unwrap(), Termination::Code(3));
         assert_eq!(run_shell("kill -TERM $$").await.unwrap().code(), 143);
         assert!(run(Command::new("no-such-program"), None, &mut Signals::new().unwrap(), || {}).await.is_err());
     }

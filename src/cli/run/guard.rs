@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use denobridge_integrations::configuration::VARIABLE;
-use denobridge_integrations::run::{COMMAND_VARIABLE, CommandFolder, RUN_VARIABLE, RunFolder};
-use denobridge_integrations::wrapper::{CheckedCommand, Decision, Subject, is_terraform};
+use denobridge_integrations::run_state::{COMMAND_VARIABLE, CommandFolder, RUN_VARIABLE, RunFolder};
+use denobridge_integrations::supervisor::{CheckedCommand, Decision, Subject, is_terraform};
 use serde::{Deserialize, Serialize};
 
-use super::child::{self, Ended, Signals};
+use super::child::{self, Signals, Termination};
 use super::pipe::Pipe;
-use super::{RunError, pulumi, shim, show, terraform};
+use super::{RunError, print_line, pulumi, shim, terraform};
 
 /// What a run requires of its commands.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -35,7 +35,7 @@ pub(super) enum Tool {
 
 impl Tool {
     /// Recognizes a program by its name, or by the name of the file that it links to.
-    pub(super) fn of(program: &Path) -> Option<Self> {
+    pub(super) fn detect(program: &Path) -> Option<Self> {
         let by_name = |program: &Path| match program.file_stem()? {
             name if name == "pulumi" => Some(Self::Pulumi),
             _ => is_terraform(program).then_some(Self::Terraform),
@@ -45,13 +45,13 @@ impl Tool {
 }
 
 /// Why a command ends before its last step.
-pub(super) enum Stop {
+pub(super) enum EarlyExit {
     /// An earlier step failed or was interrupted, and has said why.
-    Ended(Ended),
+    Terminated(Termination),
     Failed(RunError),
 }
 
-impl From<RunError> for Stop {
+impl From<RunError> for EarlyExit {
     fn from(error: RunError) -> Self {
         Self::Failed(error)
     }
@@ -77,31 +77,31 @@ pub(super) struct Session {
 }
 
 impl Guard<'_> {
-    pub(super) async fn run_tool(mut self, tool: Tool) -> Result<Ended, RunError> {
+    pub(super) async fn run_tool(mut self, tool: Tool) -> Result<Termination, RunError> {
         let ended = match tool {
             Tool::Terraform => terraform::run(&mut self).await,
             Tool::Pulumi => pulumi::run(&mut self).await,
         };
         match ended {
-            Ok(ended) | Err(Stop::Ended(ended)) => Ok(ended),
-            Err(Stop::Failed(error)) => Err(error),
+            Ok(ended) | Err(EarlyExit::Terminated(ended)) => Ok(ended),
+            Err(EarlyExit::Failed(error)) => Err(error),
         }
     }
 
     /// Runs any other program. The commands that it starts are checked through the shims.
-    pub(super) async fn run_script(mut self) -> Result<Ended, RunError> {
-        let mut command = self.original(None);
+    pub(super) async fn run_script(mut self) -> Result<Termination, RunError> {
+        let mut command = self.original_command(None);
         shim::install(&mut command, self.run, self.rules).map_err(RunError::Folder)?;
         let ended = self.finish(command, self.pipe).await?;
-        if self.rules.enforces && ended == Ended::With(0) && !shim::was_used(self.run) {
-            show(
+        if self.rules.enforces && ended == Termination::Code(0) && !shim::was_used(self.run) {
+            print_line(
                 "warning: no plan was checked, because the command did not start terraform, tofu or pulumi through PATH",
             );
         }
         Ok(ended)
     }
 
-    pub(super) fn words(&self) -> Vec<String> {
+    pub(super) fn arguments(&self) -> Vec<String> {
         self.arguments.iter().map(|word| word.to_string_lossy().into_owned()).collect()
     }
 
@@ -116,24 +116,24 @@ impl Guard<'_> {
     }
 
     /// The command as the user typed it.
-    pub(super) fn original(&self, session: Option<&Session>) -> Command {
+    pub(super) fn original_command(&self, session: Option<&Session>) -> Command {
         let mut command = self.command(session);
         command.args(self.arguments);
         command
     }
 
     /// Runs the command unchanged, because it applies nothing or no integration can deny it.
-    pub(super) async fn pass(&mut self) -> Result<Ended, Stop> {
-        Ok(self.finish(self.original(None), self.pipe).await?)
+    pub(super) async fn pass_through(&mut self) -> Result<Termination, EarlyExit> {
+        Ok(self.finish(self.original_command(None), self.pipe).await?)
     }
 
     /// Refuses a command that cannot be checked, unless the user has allowed that.
-    pub(super) async fn refuse(&mut self, reason: &str) -> Result<Ended, Stop> {
+    pub(super) async fn reject(&mut self, reason: &str) -> Result<Termination, EarlyExit> {
         if !self.rules.allows_unchecked {
             return Err(RunError::Unchecked(reason.to_owned()).into());
         }
-        show(&format!("warning: integrations cannot check the plan of this command: {reason}"));
-        self.pass().await
+        print_line(&format!("warning: integrations cannot check the plan of this command: {reason}"));
+        self.pass_through().await
     }
 
     pub(super) async fn begin(&self) -> Result<Session, RunError> {
@@ -143,48 +143,48 @@ impl Guard<'_> {
     }
 
     /// Runs the last step.
-    pub(super) async fn finish(&mut self, command: Command, pipe: Option<&Pipe>) -> Result<Ended, RunError> {
-        child::run(command, pipe, &mut self.signals, self.interrupt).await.map_err(|reason| self.not_started(reason))
+    pub(super) async fn finish(&mut self, command: Command, pipe: Option<&Pipe>) -> Result<Termination, RunError> {
+        child::run(command, pipe, &mut self.signals, self.interrupt).await.map_err(|reason| self.spawn_error(reason))
     }
 
     /// Runs a step that others follow. Stops after a signal, even if the step succeeds.
-    pub(super) async fn prepare(&mut self, command: Command, pipe: Option<&Pipe>) -> Result<Ended, Stop> {
+    pub(super) async fn prepare(&mut self, command: Command, pipe: Option<&Pipe>) -> Result<Termination, EarlyExit> {
         let is_interrupted = Cell::new(false);
         let interrupt = || {
             is_interrupted.set(true);
             (self.interrupt)();
         };
         let ended = child::run(command, pipe, &mut self.signals, interrupt).await;
-        match ended.map_err(|reason| self.not_started(reason))? {
-            Ended::With(_) if is_interrupted.get() => Err(Stop::Ended(Ended::With(1))),
+        match ended.map_err(|reason| self.spawn_error(reason))? {
+            Termination::Code(_) if is_interrupted.get() => Err(EarlyExit::Terminated(Termination::Code(1))),
             ended => Ok(ended),
         }
     }
 
     /// Awaits `work`, unless a signal arrives first.
-    pub(super) async fn unless_interrupted<T>(&mut self, work: impl Future<Output = T>) -> Result<T, Stop> {
-        self.signals.unless(work).await.map_err(|ended| {
+    pub(super) async fn run_until_signal<T>(&mut self, work: impl Future<Output = T>) -> Result<T, EarlyExit> {
+        self.signals.run_until_signal(work).await.map_err(|ended| {
             (self.interrupt)();
-            Stop::Ended(ended)
+            EarlyExit::Terminated(ended)
         })
     }
 
-    pub(super) async fn check(&mut self, session: &mut Session, subject: &Subject) -> Result<Decision, Stop> {
-        let decision = self.signals.during(session.connection.check(subject), self.interrupt).await;
-        Ok(decision.map_err(Stop::Ended)?.map_err(RunError::Decision)?)
+    pub(super) async fn check(&mut self, session: &mut Session, subject: &Subject) -> Result<Decision, EarlyExit> {
+        let decision = self.signals.run_interruptible(session.connection.check(subject), self.interrupt).await;
+        Ok(decision.map_err(EarlyExit::Terminated)?.map_err(RunError::Decision)?)
     }
 
     /// Checks a plan that is about to be applied, and stops unless it is accepted.
-    pub(super) async fn admit(&mut self, session: &mut Session, subject: &Subject) -> Result<Decision, Stop> {
+    pub(super) async fn enforce(&mut self, session: &mut Session, subject: &Subject) -> Result<Decision, EarlyExit> {
         let decision = self.check(session, subject).await?;
         if !decision.is_accepted {
-            show("denobridge run: the plan was not applied (see above)");
-            return Err(Stop::Ended(Ended::With(1)));
+            print_line("denobridge run: the plan was not applied (see above)");
+            return Err(EarlyExit::Terminated(Termination::Code(1)));
         }
         Ok(decision)
     }
 
-    fn not_started(&self, reason: io::Error) -> RunError {
+    fn spawn_error(&self, reason: io::Error) -> RunError {
         RunError::Program { program: self.program.into(), reason }
     }
 }

@@ -18,29 +18,29 @@ use std::sync::Arc;
 use clap::Args;
 use denobridge_core::{Diagnostic, Severity};
 use denobridge_integrations::configuration::{ConfigurationErrors, ConfigurationFile, FailMode};
-use denobridge_integrations::run::{HostProcess, RunFolder};
-use denobridge_integrations::wrapper::{Wrapper, WrapperOptions};
+use denobridge_integrations::run_state::{HostProcess, RunFolder};
+use denobridge_integrations::supervisor::{Wrapper, WrapperOptions};
 use rand::Rng as _;
 use thiserror::Error;
 
 use crate::integrations::engine_options;
-use child::{Ended, Signals};
+use child::{Signals, Termination};
 use guard::{Guard, Rules, Tool};
 use pipe::Pipe;
 use search::SearchError;
 pub use shim::Shim;
 
 /// The exit code for a setup error, as in `env` and `timeout`. It is distinct from a plan's exit codes.
-pub(super) const NOT_STARTED: u8 = 125;
+pub(super) const EXIT_SETUP_FAILED: u8 = 125;
 
 /// The exit code of shells when a program cannot be run.
-const NOT_RUN: u8 = 126;
+const EXIT_CANNOT_EXECUTE: u8 = 126;
 
 /// The exit code of shells when there is no such program.
-const NO_PROGRAM: u8 = 127;
+const EXIT_NOT_FOUND: u8 = 127;
 
 /// The exit code of a successful `plan -detailed-exitcode` that has changes.
-const HAS_CHANGES: u8 = 2;
+const EXIT_HAS_CHANGES: u8 = 2;
 
 /// Arguments of `denobridge run`.
 #[derive(Debug, Args)]
@@ -81,29 +81,29 @@ enum RunError {
 /// Runs the command and returns its exit code. Returns 128 plus the signal number if it was killed, 1 if it succeeded but a
 /// hard integration rejected the result, and 125 if it was not started.
 pub async fn run(arguments: Arguments) -> ExitCode {
-    exit_code(wrapped(arguments).await)
+    exit_code(run_command(arguments).await)
 }
 
 /// Runs a command that a script has started through a shim.
 pub async fn run_shim(shim: Shim, arguments: Vec<OsString>) -> ExitCode {
-    exit_code(shim.run(&arguments).await.map(Ended::code))
+    exit_code(shim.run(&arguments).await.map(Termination::code))
 }
 
 fn exit_code(outcome: Result<u8, RunError>) -> ExitCode {
     match outcome {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
-            show(&format!("error: {error}"));
+            print_line(&format!("error: {error}"));
             ExitCode::from(match error {
-                RunError::Program { reason, .. } if reason.kind() == ErrorKind::NotFound => NO_PROGRAM,
-                RunError::Program { .. } => NOT_RUN,
-                _ => NOT_STARTED,
+                RunError::Program { reason, .. } if reason.kind() == ErrorKind::NotFound => EXIT_NOT_FOUND,
+                RunError::Program { .. } => EXIT_CANNOT_EXECUTE,
+                _ => EXIT_SETUP_FAILED,
             })
         }
     }
 }
 
-async fn wrapped(arguments: Arguments) -> Result<u8, RunError> {
+async fn run_command(arguments: Arguments) -> Result<u8, RunError> {
     let Arguments { integrations, allow_unchecked, command } = arguments;
     let words: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let file = search::find(integrations.as_deref(), &words)?;
@@ -111,25 +111,25 @@ async fn wrapped(arguments: Arguments) -> Result<u8, RunError> {
     let folder = RunFolder::begin(&HostProcess::this_process()).map_err(RunError::Folder)?;
     let enforces = configuration.configuration.integrations.iter().any(|one| one.fail_mode == FailMode::Hard);
     let rules = Rules { file, enforces, allows_unchecked: allow_unchecked };
-    let code = in_folder(&folder, configuration, &rules, &command, &words).await;
+    let code = run_in_folder(&folder, configuration, &rules, &command, &words).await;
     folder.remove();
     code
 }
 
-async fn in_folder(
+async fn run_in_folder(
     folder: &RunFolder,
     ConfigurationFile { configuration, report, .. }: ConfigurationFile,
     rules: &Rules,
     command: &[OsString],
     words: &[String],
 ) -> Result<u8, RunError> {
-    let Some((program, arguments)) = command.split_first() else { return Ok(NOT_STARTED) };
+    let Some((program, arguments)) = command.split_first() else { return Ok(EXIT_SETUP_FAILED) };
     let pipe = if search::writes_events(words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
     let options = WrapperOptions {
         engine: engine_options(configuration, folder.clone()),
         arguments: words.get(1..).unwrap_or_default().to_vec(),
         token: format!("{:032x}", rand::rng().random::<u128>()),
-        tell: Arc::new(tell),
+        tell: Arc::new(print_diagnostic),
         stream: pipe.as_ref().map(Pipe::source),
     };
     let wrapper = Wrapper::start_with_report(options, report).await.map_err(RunError::Folder)?;
@@ -138,21 +138,21 @@ async fn in_folder(
         let signals = Signals::new().map_err(|reason| RunError::Program { program: program.clone(), reason })?;
         let (program, pipe, interrupt) = (Path::new(program), pipe.as_ref(), &|| wrapper.interrupt());
         let guard = Guard { rules, run: folder, program, arguments, pipe, signals, interrupt };
-        match Tool::of(program) {
+        match Tool::detect(program) {
             Some(tool) => guard.run_tool(tool).await,
             None => guard.run_script().await,
         }
     };
     let ended = ended.await;
     let is_refused = wrapper.finish().await;
-    Ok(code(ended?, is_refused))
+    Ok(final_exit_code(ended?, is_refused))
 }
 
 /// The final exit code.
-fn code(ended: Ended, is_refused: bool) -> u8 {
-    let Ended::With(code) = ended else { return ended.code() };
-    if is_refused && (code == 0 || code == HAS_CHANGES) {
-        show(&format!(
+fn final_exit_code(ended: Termination, is_refused: bool) -> u8 {
+    let Termination::Code(code) = ended else { return ended.code() };
+    if is_refused && (code == 0 || code == EXIT_HAS_CHANGES) {
+        print_line(&format!(
             "denobridge run: exiting with code 1 instead of {code} because an integration with fail_mode \"hard\" rejected the run \
              (see above)"
         ));
@@ -162,14 +162,14 @@ fn code(ended: Ended, is_refused: bool) -> u8 {
 }
 
 /// Prints a diagnostic from the end of a stage.
-fn tell(said: &Diagnostic) {
+fn print_diagnostic(said: &Diagnostic) {
     let word = if said.severity == Severity::Error { "error" } else { "warning" };
     let detail: String = said.detail.lines().map(|line| format!("\n  {line}")).collect();
-    show(&format!("{word}: {}{detail}", said.summary));
+    print_line(&format!("{word}: {}{detail}", said.summary));
 }
 
 /// Writes a line to stderr. A write error must not affect policy enforcement.
-fn show(line: &str) {
+fn print_line(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }
 
@@ -180,14 +180,14 @@ mod tests {
     #[test]
     fn denial_overrides_only_successful_exit() {
         for (ended, refused, expected) in [
-            (Ended::With(0), false, 0),
-            (Ended::With(0), true, 1),
-            (Ended::With(2), false, 2),
-            (Ended::With(2), true, 1),
-            (Ended::With(3), true, 3),
-            (Ended::By(15), true, 143),
+            (Termination::Code(0), false, 0),
+            (Termination::Code(0), true, 1),
+            (Termination::Code(2), false, 2),
+            (Termination::Code(2), true, 1),
+            (Termination::Code(3), true, 3),
+            (Termination::Signal(15), true, 143),
         ] {
-            assert_eq!(code(ended, refused), expected, "{ended:?} {refused}");
+            assert_eq!(final_exit_code(ended, refused), expected, "{ended:?} {refused}");
         }
     }
 }

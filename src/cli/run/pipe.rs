@@ -7,9 +7,9 @@ use std::io;
 use std::process::Command;
 use std::sync::Arc;
 
-use denobridge_integrations::wrapper::Source;
+use denobridge_integrations::supervisor::Source;
 #[cfg(unix)]
-use denobridge_integrations::wrapper::Stream;
+use denobridge_integrations::supervisor::Stream;
 
 #[cfg(unix)]
 pub(super) use unix::Pipe;
@@ -28,10 +28,10 @@ mod unix {
     use super::*;
 
     /// The size of the read buffer.
-    const CHUNK: usize = 64 << 10;
+    const CHUNK_SIZE: usize = 64 << 10;
 
     /// Longer lines are forwarded but not parsed.
-    const LONGEST: usize = 16 << 20;
+    const MAX_LINE_BYTES: usize = 16 << 20;
 
     /// The output of a command.
     pub(in super::super) struct Pipe {
@@ -72,7 +72,7 @@ mod unix {
         }
 
         /// Connects the command's stdout to the pipe.
-        pub(in super::super) fn given_to(&self, command: &mut Command) -> io::Result<()> {
+        pub(in super::super) fn attach(&self, command: &mut Command) -> io::Result<()> {
             command.stdout(self.writer.try_clone()?);
             Ok(())
         }
@@ -105,12 +105,12 @@ mod unix {
     /// Forwards and parses the available output.
     fn read_all(mut reader: &PipeReader, stream: &Stream, state: &Mutex<State>) {
         let mut state = state.lock();
-        let mut chunk = vec![0; CHUNK];
+        let mut chunk = vec![0; CHUNK_SIZE];
         while !state.is_over {
             match reader.read(&mut chunk) {
                 Ok(0) => state.is_over = true,
                 Ok(count) => {
-                    let bytes = state.take(&chunk[..count], stream);
+                    let bytes = state.feed(&chunk[..count], stream);
                     let mut out = io::stdout().lock();
                     state.is_unheard = state.is_unheard || out.write_all(&bytes).and_then(|()| out.flush()).is_err();
                 }
@@ -123,13 +123,13 @@ mod unix {
 
     impl State {
         /// Parses the complete lines, and returns the output to forward.
-        fn take(&mut self, bytes: &[u8], stream: &Stream) -> Vec<u8> {
+        fn feed(&mut self, bytes: &[u8], stream: &Stream) -> Vec<u8> {
             let mut output = if self.edit.is_some() { Vec::new() } else { bytes.to_vec() };
             for part in bytes.split_inclusive(|byte| *byte == b'\n') {
                 if !self.is_lost {
                     self.line.extend_from_slice(part);
                 }
-                self.is_lost |= self.line.len() > LONGEST && self.edit.is_none();
+                self.is_lost |= self.line.len() > MAX_LINE_BYTES && self.edit.is_none();
                 if part.ends_with(b"\n") {
                     if !self.is_lost {
                         stream.take(&self.line);
@@ -165,7 +165,7 @@ impl Pipe {
 
     /// Leaves stdout inherited.
     #[allow(clippy::unnecessary_wraps)]
-    pub(super) fn given_to(&self, _: &mut Command) -> io::Result<()> {
+    pub(super) fn attach(&self, _: &mut Command) -> io::Result<()> {
         Ok(())
     }
 

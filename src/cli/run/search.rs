@@ -15,7 +15,7 @@ pub(super) enum SearchError {
          hint: select the file with `--integrations` or {VARIABLE}, or set {GATE}=1 to trust discovered files",
         .0.display()
     )]
-    Gated(PathBuf),
+    Untrusted(PathBuf),
     /// No file was found.
     #[error(
         "no integrations.toml, .json or .hcl file found in {}, its parent directories or the user configuration \
@@ -23,15 +23,15 @@ pub(super) enum SearchError {
          hint: select a file with `--integrations` or {VARIABLE}, or run the command without `denobridge run`",
         .0.display()
     )]
-    Nothing(PathBuf),
+    NotFound(PathBuf),
     /// The environment disables integrations.
     #[error(
         "integrations are disabled because {VARIABLE} is empty\n\
      hint: unset the variable, or run the command without `denobridge run`"
     )]
-    SwitchedOff,
+    Disabled,
     #[error(transparent)]
-    Several(#[from] SeveralFiles),
+    MultipleFiles(#[from] SeveralFiles),
 }
 
 /// The file, as an absolute path.
@@ -49,14 +49,14 @@ fn find_from(
     if let Some(named) = named {
         return Ok(here.join(named));
     }
-    let working_directory = here.join(directory_of(words).unwrap_or_default());
+    let working_directory = here.join(directory_argument(words).unwrap_or_default());
     if variable(VARIABLE).is_some_and(|value| value.is_empty()) {
-        return Err(SearchError::SwitchedOff);
+        return Err(SearchError::Disabled);
     }
     match (Search { variable, named: None, working_directory: &working_directory }).find()? {
         Discovery::File(file) => Ok(file),
-        Discovery::Gated(file) => Err(SearchError::Gated(file)),
-        Discovery::Nothing => Err(SearchError::Nothing(working_directory)),
+        Discovery::Gated(file) => Err(SearchError::Untrusted(file)),
+        Discovery::Nothing => Err(SearchError::NotFound(working_directory)),
     }
 }
 
@@ -67,7 +67,7 @@ fn tool(words: &[String]) -> Option<String> {
 }
 
 /// The directory from Terraform's `-chdir=DIR`, or Pulumi's `-C DIR` or `--cwd DIR`.
-fn directory_of(words: &[String]) -> Option<&str> {
+fn directory_argument(words: &[String]) -> Option<&str> {
     match tool(words)?.as_str() {
         // Terraform accepts the flag only before the subcommand.
         "terraform" | "tofu" => words
@@ -103,7 +103,7 @@ mod tests {
 
     #[test]
     fn reads_directory_from_tool_flags() {
-        let of = |line: &str| directory_of(&words(line)).map(str::to_owned);
+        let of = |line: &str| directory_argument(&words(line)).map(str::to_owned);
         assert_eq!(of("terraform -chdir=a/b plan").as_deref(), Some("a/b"));
         assert_eq!(of("/usr/bin/tofu -version -chdir=x").as_deref(), Some("x"));
         assert_eq!(of("terraform plan -chdir=x"), None);

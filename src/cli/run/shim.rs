@@ -9,16 +9,16 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use denobridge_integrations::configuration::VARIABLE;
-use denobridge_integrations::run::{COMMAND_VARIABLE, RUN_VARIABLE, RunFolder, UNCHECKED};
+use denobridge_integrations::run_state::{COMMAND_VARIABLE, RUN_VARIABLE, RunFolder, UNCHECKED};
 
-use super::child::{self, Ended, Signals};
+use super::child::{self, Signals, Termination};
 use super::guard::{Guard, Rules, Tool};
 use super::pipe::Pipe;
 use super::{RunError, search};
 
 const FOLDER: &str = "denobridge-shims";
 const RULES: &str = "rules.json";
-const USED: &str = "used";
+const USED_MARKER: &str = "used";
 const PROGRAMS: [&str; 4] = ["terraform", "tofu", "opentofu", "pulumi"];
 
 /// An invalid flag or value. The tool's error message shows it to the user.
@@ -52,7 +52,7 @@ pub(super) fn install(script: &mut Command, run: &RunFolder, rules: &Rules) -> i
 
 /// Whether the script has started any shim.
 pub(super) fn was_used(run: &RunFolder) -> bool {
-    run.path().join(FOLDER).join(USED).exists()
+    run.path().join(FOLDER).join(USED_MARKER).exists()
 }
 
 /// Removes what [`install`] added to this process's environment.
@@ -86,20 +86,20 @@ pub struct Shim {
 impl Shim {
     /// Returns the shim if this process was started as one.
     #[must_use]
-    pub fn of(program: &Path) -> Option<Self> {
+    pub fn detect(program: &Path) -> Option<Self> {
         let name = program.file_stem().filter(|name| PROGRAMS.iter().any(|known| name == known))?;
         let mut folders = program.parent().map(Path::to_owned).into_iter().chain(path());
         Some(Self { folder: folders.find(|folder| folder.ends_with(FOLDER))?, name: name.to_owned() })
     }
 
-    pub(super) async fn run(&self, arguments: &[OsString]) -> Result<Ended, RunError> {
+    pub(super) async fn run(&self, arguments: &[OsString]) -> Result<Termination, RunError> {
         let not_started = |reason| RunError::Program { program: self.name.clone(), reason };
         let program = real_program(&self.name).map_err(not_started)?;
         let (run, rules) = self.open().map_err(RunError::Folder)?;
         let mut signals = Signals::new().map_err(not_started)?;
         let is_inherited = |name: &str, value: &Path| std::env::var_os(name).is_some_and(|own| own == value);
         let is_excluded = !is_inherited(RUN_VARIABLE, run.path()) || !is_inherited(VARIABLE, &rules.file);
-        let Some(tool) = Tool::of(&program).filter(|_| rules.enforces || !is_excluded) else {
+        let Some(tool) = Tool::detect(&program).filter(|_| rules.enforces || !is_excluded) else {
             let mut command = Command::new(&program);
             uninstall(command.args(arguments));
             return child::run(command, None, &mut signals, || {}).await.map_err(not_started);
@@ -113,7 +113,7 @@ impl Shim {
     fn open(&self) -> io::Result<(RunFolder, Rules)> {
         let rules = serde_json::from_slice(&std::fs::read(self.folder.join(RULES))?)?;
         // Without this file, the run only prints a needless warning.
-        let _ = std::fs::write(self.folder.join(USED), "");
+        let _ = std::fs::write(self.folder.join(USED_MARKER), "");
         let run = self.folder.parent().unwrap_or(&self.folder);
         Ok((RunFolder::at(run.to_owned(), &run.file_name().unwrap_or_default().to_string_lossy())?, rules))
     }

@@ -5,13 +5,13 @@ use std::io::{self, IsTerminal as _, Read as _, Write as _};
 use std::path::Path;
 use std::process::Command;
 
-use denobridge_integrations::wrapper::{CommandLine, Flag, Invocation, Subject};
+use denobridge_integrations::supervisor::{CommandLine, Flag, Invocation, Subject};
 use serde_json::Value as Json;
 
-use super::child::Ended;
-use super::guard::{Guard, Session, Stop};
+use super::child::Termination;
+use super::guard::{EarlyExit, Guard, Session};
 use super::pipe::Pipe;
-use super::{HAS_CHANGES, RunError, shim, show};
+use super::{EXIT_HAS_CHANGES, RunError, print_line, shim};
 
 /// The flags of `apply` that `plan` rejects.
 const APPLY_FLAGS: [&str; 5] = ["auto-approve", "backup", "json-into", "state-out", "suppress-forget-errors"];
@@ -36,21 +36,21 @@ const SHARED_FLAGS: [&str; 13] = [
 /// The flags of `plan` that `apply` rejects.
 const PLAN_FLAGS: [&str; 3] = ["detailed-exitcode", "generate-config-out", "out"];
 
-const REMOTE: &str = "the backend may run it remotely, and did not return a plan file";
+const REMOTE_REASON: &str = "the backend may run it remotely, and did not return a plan file";
 
-pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
-    let Some(line) = CommandLine::parse(&guard.words(), shim::variable) else { return guard.pass().await };
+pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Termination, EarlyExit> {
+    let Some(line) = CommandLine::parse(&guard.arguments(), shim::variable) else { return guard.pass_through().await };
     let has_plan = line.operand.as_ref().is_some_and(|file| !file.is_empty());
     match line.subcommand.clone().as_str() {
         "plan" if writes_file(&line) => write_plan(guard, line).await,
         "apply" | "destroy" if has_plan => apply_file(guard, line).await,
-        _ if !guard.rules.enforces => guard.pass().await,
+        _ if !guard.rules.enforces => guard.pass_through().await,
         "apply" | "destroy" if guard.rules.allows_unchecked && is_remote(&line) => {
-            guard.refuse("the backend may run it remotely").await
+            guard.reject("the backend may run it remotely").await
         }
         "apply" | "destroy" => plan_and_apply(guard, line).await,
-        "test" => guard.refuse("`test` applies plans that it does not save").await,
-        _ => guard.pass().await,
+        "test" => guard.reject("`test` applies plans that it does not save").await,
+        _ => guard.pass_through().await,
     }
 }
 
@@ -74,7 +74,11 @@ fn is_remote(line: &CommandLine) -> bool {
 
 /// Copies the variable files that can be read only once, such as `<(sops -d FILE)`, because several commands read them.
 /// Returns whether it changed a flag.
-async fn copy_piped_variables(guard: &mut Guard<'_>, session: &Session, line: &mut CommandLine) -> Result<bool, Stop> {
+async fn copy_piped_variables(
+    guard: &mut Guard<'_>,
+    session: &Session,
+    line: &mut CommandLine,
+) -> Result<bool, EarlyExit> {
     let (root, mut has_changed) = (root_module(line).to_owned(), false);
     for (index, flag) in line.flags.iter_mut().enumerate().filter(|(_, flag)| flag.name == "var-file") {
         let source = root.join(flag.value.as_deref().unwrap_or_default());
@@ -86,51 +90,53 @@ async fn copy_piped_variables(guard: &mut Guard<'_>, session: &Session, line: &m
         flag.value = Some(copy.display().to_string());
         let (sender, copied) = tokio::sync::oneshot::channel();
         std::thread::spawn(move || sender.send(std::fs::read(source).and_then(|text| std::fs::write(copy, text))));
-        let copied = guard.unless_interrupted(copied).await?.unwrap_or_else(|error| Err(io::Error::other(error)));
-        copied.map_err(|error| failed(&format!("failed to copy a variable file: {error}")))?;
+        let copied = guard.run_until_signal(copied).await?.unwrap_or_else(|error| Err(io::Error::other(error)));
+        copied.map_err(|error| fail_with(&format!("failed to copy a variable file: {error}")))?;
         has_changed = true;
     }
     Ok(has_changed)
 }
 
 /// The user's command, for one that writes or applies a plan file.
-async fn with_plan_file(guard: &mut Guard<'_>, session: &Session, mut line: CommandLine) -> Result<Command, Stop> {
+async fn with_plan_file(guard: &mut Guard<'_>, session: &Session, mut line: CommandLine) -> Result<Command, EarlyExit> {
     if !copy_piped_variables(guard, session, &mut line).await? {
-        return Ok(guard.original(Some(session)));
+        return Ok(guard.original_command(Some(session)));
     }
     let mut command = step(guard, session, &line, &line.subcommand, |_| true);
     command.args(line.operand);
     Ok(command)
 }
 
-async fn write_plan(guard: &mut Guard<'_>, line: CommandLine) -> Result<Ended, Stop> {
+async fn write_plan(guard: &mut Guard<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
     let mut session = guard.begin().await?;
     let command = with_plan_file(guard, &session, line).await?;
     let subject = Subject::PlanFile(Invocation::from(&command));
     let ended = guard.finish(command, guard.pipe).await?;
-    if matches!(ended, Ended::With(0 | HAS_CHANGES)) && !guard.check(&mut session, &subject).await?.is_accepted {
-        return Ok(Ended::With(super::code(ended, true)));
+    if matches!(ended, Termination::Code(0 | EXIT_HAS_CHANGES))
+        && !guard.check(&mut session, &subject).await?.is_accepted
+    {
+        return Ok(Termination::Code(super::final_exit_code(ended, true)));
     }
     Ok(ended)
 }
 
-async fn apply_file(guard: &mut Guard<'_>, line: CommandLine) -> Result<Ended, Stop> {
+async fn apply_file(guard: &mut Guard<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
     let mut session = guard.begin().await?;
     let command = with_plan_file(guard, &session, line).await?;
-    guard.admit(&mut session, &Subject::PlanFile(Invocation::from(&command))).await?;
+    guard.enforce(&mut session, &Subject::PlanFile(Invocation::from(&command))).await?;
     Ok(guard.finish(command, guard.pipe).await?)
 }
 
-async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<Ended, Stop> {
+async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<Termination, EarlyExit> {
     let mut session = guard.begin().await?;
     copy_piped_variables(guard, &session, &mut line).await?;
     let line = &line;
     if let Some(flag) = line.flags.iter().find(|flag| PLAN_FLAGS.contains(&flag.name.as_str())) {
-        return Err(failed(&format!("`{}` has no flag -{}", line.subcommand, flag.name)));
+        return Err(fail_with(&format!("`{}` has no flag -{}", line.subcommand, flag.name)));
     }
     let (is_approved, is_json) = (line.is_set("auto-approve"), line.is_set("json"));
     if is_json && !is_approved {
-        return Err(failed("-json requires -auto-approve or a plan file"));
+        return Err(fail_with("-json requires -auto-approve or a plan file"));
     }
     let is_destroy = line.subcommand == "destroy";
     let file = session.folder.path().join("tfplan");
@@ -140,9 +146,9 @@ async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<
     // This omits the advice on how to apply the file.
     plan.env("TF_IN_AUTOMATION", "1");
     let has_changes = match guard.prepare(plan, guard.pipe).await? {
-        Ended::With(0) => false,
-        Ended::With(HAS_CHANGES) => true,
-        _ if is_remote(line) => return Err(RunError::Unchecked(REMOTE.to_owned()).into()),
+        Termination::Code(0) => false,
+        Termination::Code(EXIT_HAS_CHANGES) => true,
+        _ if is_remote(line) => return Err(RunError::Unchecked(REMOTE_REASON.to_owned()).into()),
         failure => return Ok(failure),
     };
 
@@ -156,7 +162,7 @@ async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<
         apply
     };
     let subject = Subject::PlanFile(Invocation::from(&apply(guard, &session, true)));
-    let decision = guard.admit(&mut session, &subject).await?;
+    let decision = guard.enforce(&mut session, &subject).await?;
     if has_changes && !is_approved {
         confirm(guard, line).await?;
     }
@@ -166,7 +172,7 @@ async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<
     let own_pipe = if edits_text { Pipe::new().map_err(RunError::Pipe)? } else { None };
     let pipe = guard.pipe.or(own_pipe.as_ref());
     if let Some(pipe) = pipe {
-        pipe.edit_lines(Box::new(move |line| as_one_command(line, is_json, is_destroy)));
+        pipe.edit_lines(Box::new(move |line| rewrite_apply_line(line, is_json, is_destroy)));
     }
     Ok(guard.finish(apply(guard, &session, decision.needs_variables), pipe).await?)
 }
@@ -181,29 +187,29 @@ fn step(
 ) -> Command {
     let mut command = guard.command(Some(session));
     command.args(line.chdir.iter().map(|directory| format!("-chdir={directory}"))).arg(subcommand);
-    command.args(line.flags.iter().filter(|flag| is_kept(flag)).map(Flag::word));
+    command.args(line.flags.iter().filter(|flag| is_kept(flag)).map(Flag::to_argument));
     // `line` already has the flags that apply to the user's subcommand.
     command.env_remove("TF_CLI_ARGS").env_remove(format!("TF_CLI_ARGS_{subcommand}"));
     command
 }
 
 /// Edits a line from the apply of the private plan, to match the output of a command without a plan file.
-fn as_one_command(line: &str, is_json: bool, is_destroy: bool) -> Option<String> {
-    const APPLIED: &str = "Apply complete! Resources: 0 added, 0 changed, ";
+fn rewrite_apply_line(line: &str, is_json: bool, is_destroy: bool) -> Option<String> {
+    const APPLY_SUMMARY_PREFIX: &str = "Apply complete! Resources: 0 added, 0 changed, ";
     let event: Json = if is_json { serde_json::from_str(line).unwrap_or_default() } else { Json::Null };
     match event["type"].as_str() {
         Some("version" | "planned_change" | "planned_action_invocation" | "resource_drift") => None,
         Some("change_summary") if event["changes"]["operation"] == "plan" => None,
         Some("outputs") if is_destroy => None,
-        None | Some("change_summary") if is_destroy && line.contains(APPLIED) => Some(
-            line.replace(APPLIED, "Destroy complete! Resources: ")
+        None | Some("change_summary") if is_destroy && line.contains(APPLY_SUMMARY_PREFIX) => Some(
+            line.replace(APPLY_SUMMARY_PREFIX, "Destroy complete! Resources: ")
                 .replace(r#""operation":"apply""#, r#""operation":"destroy""#),
         ),
         _ => Some(line.to_owned()),
     }
 }
 
-async fn confirm(guard: &mut Guard<'_>, line: &CommandLine) -> Result<(), Stop> {
+async fn confirm(guard: &mut Guard<'_>, line: &CommandLine) -> Result<(), EarlyExit> {
     let (question, name) = match line.subcommand == "destroy" || line.is_set("destroy") {
         true => ("Do you really want to destroy all resources?", "Destroy"),
         false => ("Do you want to perform these actions?", "Apply"),
@@ -216,14 +222,14 @@ async fn confirm(guard: &mut Guard<'_>, line: &CommandLine) -> Result<(), Stop> 
     std::thread::spawn(move || sender.send(print(&prompt).and_then(|()| read_line())));
     let interrupted = |_| {
         let _ = print("\n");
-        failed("failed to ask for approval: interrupted")
+        fail_with("failed to ask for approval: interrupted")
     };
-    match guard.unless_interrupted(answer).await.map_err(interrupted)? {
+    match guard.run_until_signal(answer).await.map_err(interrupted)? {
         Ok(Ok(answer)) if answer.trim() == "yes" => print("\n").map_err(|error| RunError::Pipe(error).into()),
-        Ok(Err(error)) => Err(failed(&format!("failed to ask for approval: {error}\nhint: pass -auto-approve"))),
+        Ok(Err(error)) => Err(fail_with(&format!("failed to ask for approval: {error}\nhint: pass -auto-approve"))),
         _ => {
             let _ = print(&format!("\n{name} cancelled.\n"));
-            Err(Stop::Ended(Ended::With(1)))
+            Err(EarlyExit::Terminated(Termination::Code(1)))
         }
     }
 }
@@ -246,7 +252,7 @@ fn read_line() -> io::Result<String> {
 }
 
 /// Prints an error, and ends with the exit code that Terraform has for it.
-fn failed(message: &str) -> Stop {
-    show(&format!("error: {message}"));
-    Stop::Ended(Ended::With(1))
+fn fail_with(message: &str) -> EarlyExit {
+    print_line(&format!("error: {message}"));
+    EarlyExit::Terminated(Termination::Code(1))
 }

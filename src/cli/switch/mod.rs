@@ -19,7 +19,7 @@ use thiserror::Error;
 
 use super::hosts::{HostError, Machine, Selection, Tool};
 use super::install::parse_version;
-use super::tell;
+use super::print_outcome;
 
 /// Arguments of `denobridge switch`.
 #[derive(Debug, Args)]
@@ -63,7 +63,7 @@ enum SwitchError {
 
 /// Switches the project and prints the executables that it now runs. Exits with 1 on failure.
 pub fn run(arguments: &Arguments) -> ExitCode {
-    tell(switch(arguments, &Machine::this()))
+    print_outcome(switch(arguments, &Machine::current()))
 }
 
 fn switch(Arguments { tool, undo, as_version }: &Arguments, machine: &Machine) -> Result<String, SwitchError> {
@@ -85,7 +85,7 @@ fn reject_override(selection: Selection) -> Result<(), SwitchError> {
 }
 
 /// Fails unless the tool runs denobridge. Returns a line for the report.
-fn verified(selection: Selection) -> Result<String, SwitchError> {
+fn verify_selection(selection: Selection) -> Result<String, SwitchError> {
     if selection.is_denobridge() {
         Ok(format!("{selection}\n"))
     } else {

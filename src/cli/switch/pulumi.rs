@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use semver::Version;
 
 use super::slot::{Slot, prune};
-use super::{SwitchError, lock, reject_override, verified};
+use super::{SwitchError, lock, reject_override, verify_selection};
 use crate::cli::hosts::pulumi::{Plugin, plugins_folder, select, versions_in};
 use crate::cli::hosts::pulumi_project::Project;
-use crate::cli::hosts::{Build, HostError, Machine, file_name, writing};
+use crate::cli::hosts::{Build, HostError, Machine, file_name, write_error};
 use crate::plugins::GO_PLUGIN_NAMES;
 
 /// Replaces every version of the Go bridge that is installed, required by the project or listed in `more`.
@@ -26,15 +26,15 @@ pub(super) fn switch(machine: &Machine, more: &[Version]) -> Result<String, Swit
         reject_override(select(machine, project.as_ref(), name, Some(version))?)?;
     }
 
-    std::fs::create_dir_all(&plugins).map_err(writing(&plugins))?;
+    std::fs::create_dir_all(&plugins).map_err(write_error(&plugins))?;
     let _lock = lock(&plugins);
     let mut report = String::new();
     for (name, version) in &versions {
         let plugin = Plugin { plugins: &plugins, name, version };
         plugin.discard_if_partial()?;
-        slot(machine, &plugin)?.occupy(machine.program()?, file_name(&plugin.executable()), false)?;
+        slot(machine, &plugin)?.install(machine.program()?, file_name(&plugin.executable()), false)?;
         plugin.clear_schema_cache()?;
-        report += &verified(select(machine, project.as_ref(), name, Some(version))?)?;
+        report += &verify_selection(select(machine, project.as_ref(), name, Some(version))?)?;
     }
     Ok(report
         + "\nThis applies to all of your Pulumi projects. For any other version, Pulumi downloads the Go bridge.\n\
@@ -50,7 +50,8 @@ pub(super) fn undo(machine: &Machine) -> Result<String, SwitchError> {
     for (name, version) in &versions {
         let plugin = Plugin { plugins: &plugins, name, version };
         let slot = slot(machine, &plugin)?;
-        let is_denobridge = slot.occupant.map_or_else(|| plugin.executable().is_symlink(), |one| one != Build::Foreign);
+        let is_denobridge =
+            slot.occupant.map_or_else(|| plugin.executable().is_symlink(), |one| one != Build::ThirdParty);
         if is_denobridge || slot.has_backup() {
             plugin.clear_schema_cache()?;
             plugin.discard_if_partial()?;
@@ -86,6 +87,6 @@ fn known_versions(plugins: &Path) -> BTreeSet<(&'static str, Version)> {
 
 fn slot(machine: &Machine, plugin: &Plugin<'_>) -> Result<Slot, HostError> {
     let folder = plugin.folder();
-    let occupant = Build::of(&plugin.executable(), machine.program()?)?;
+    let occupant = Build::identify(&plugin.executable(), machine.program()?)?;
     Ok(Slot { backup: backups(plugin.plugins).join(file_name(&folder)), folder, occupant })
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::cli::hosts::{Build, HostError, file_name, remove, writing};
+use crate::cli::hosts::{Build, HostError, file_name, remove, write_error};
 use crate::cli::placement::place;
 
 /// A folder from which a tool runs a plugin.
@@ -20,12 +20,12 @@ pub(super) struct Slot {
 
 impl Slot {
     /// Installs `program` under the file name `name`.
-    pub fn occupy(&self, program: &Path, name: &str, copy: bool) -> Result<(), HostError> {
+    pub fn install(&self, program: &Path, name: &str, copy: bool) -> Result<(), HostError> {
         let staged = self.scratch("new");
         remove(&staged)?;
-        place(program, &staged.join(name), copy).map_err(writing(&staged))?;
+        place(program, &staged.join(name), copy).map_err(write_error(&staged))?;
         let is_original = match self.occupant {
-            Some(build) => build == Build::Foreign,
+            Some(build) => build == Build::ThirdParty,
             None => exists(&self.folder) && !exists(&self.backup),
         };
         if is_original {
@@ -39,7 +39,7 @@ impl Slot {
 
     /// Removes denobridge and puts the original back.
     pub fn restore(&self) -> Result<(), HostError> {
-        if self.occupant == Some(Build::Foreign) {
+        if self.occupant == Some(Build::ThirdParty) {
             self.discard(&self.backup)?;
         } else {
             self.discard(&self.folder)?;
@@ -83,5 +83,5 @@ fn exists(path: &Path) -> bool {
 }
 
 fn rename(from: &Path, to: &Path) -> Result<(), HostError> {
-    to.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::rename(from, to)).map_err(writing(to))
+    to.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::rename(from, to)).map_err(write_error(to))
 }

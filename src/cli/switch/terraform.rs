@@ -7,15 +7,15 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use denobridge_process::{files, user_file};
-use denobridge_scripts::scripted::PROVIDER_NAME;
+use denobridge_scripts::generic::PROVIDER_NAME;
 
 use super::slot::{Slot, prune};
-use super::{SwitchError, lock, reject_override, verified};
-use crate::cli::hosts::lock_file::Locked;
+use super::{SwitchError, lock, reject_override, verify_selection};
+use crate::cli::hosts::lock_file::LockedProvider;
 use crate::cli::hosts::terraform::{
     Project, executable_in, local_address, package_folder, package_hash, provider_folder, user_mirror,
 };
-use crate::cli::hosts::{Build, HostError, Machine, Outcome, Tool, file_name, reading, remove, writing};
+use crate::cli::hosts::{Build, HostError, Machine, Outcome, Tool, file_name, read_error, remove, write_error};
 use crate::cli::placement::provider_path;
 
 /// The folder for backups, in both the data folder and `terraform.d`.
@@ -25,7 +25,7 @@ const BACKUPS: &str = "denobridge-switch";
 pub(super) fn switch(machine: &Machine, tool: Tool) -> Result<String, SwitchError> {
     let _lock = lock(&machine.working_folder);
     let project = Project::open(machine, tool)?;
-    let providers = locked(&project, tool)?;
+    let providers = locked_providers(&project, tool)?;
     for locked in &providers {
         reject_override(project.select(&locked.address, Some(locked))?)?;
     }
@@ -34,8 +34,8 @@ pub(super) fn switch(machine: &Machine, tool: Tool) -> Result<String, SwitchErro
         is_durable &= Provider { machine, project: &project, locked }.switch()?;
     }
     let mut report = String::new();
-    for locked in locked(&project, tool)? {
-        report += &verified(project.select(&locked.address, Some(&locked))?)?;
+    for locked in locked_providers(&project, tool)? {
+        report += &verify_selection(project.select(&locked.address, Some(&locked))?)?;
     }
     let (command, argument) = (tool.command(), tool.argument());
     report += &format!(
@@ -56,11 +56,11 @@ pub(super) fn undo(machine: &Machine, tool: Tool) -> Result<String, SwitchError>
     let _lock = lock(&machine.working_folder);
     let project = Project::open(machine, tool)?;
     let mut is_restored = false;
-    for locked in &locked(&project, tool)? {
+    for locked in &locked_providers(&project, tool)? {
         is_restored |= Provider { machine, project: &project, locked }.undo()?;
     }
     let mut report = if is_restored { "Undid the switch.\n" } else { "Nothing to undo.\n" }.to_owned();
-    for locked in locked(&project, tool)? {
+    for locked in locked_providers(&project, tool)? {
         let selection = project.select(&locked.address, Some(&locked))?;
         if !is_restored && selection.is_denobridge() {
             let hint = format!("restore .terraform.lock.hcl from version control, then run `{} init`", tool.command());
@@ -75,7 +75,7 @@ pub(super) fn undo(machine: &Machine, tool: Tool) -> Result<String, SwitchError>
 }
 
 /// Explains how to install the previous provider, and what can prevent that.
-fn reinstall_hints(machine: &Machine, tool: Tool, locked: &Locked) -> String {
+fn reinstall_hints(machine: &Machine, tool: Tool, locked: &LockedProvider) -> String {
     let mut hints = String::new();
     // A registry always supplies `zh:` checksums, and `switch` removes them.
     if !locked.hashes.iter().any(|hash| hash.starts_with("zh:")) {
@@ -92,29 +92,29 @@ fn reinstall_hints(machine: &Machine, tool: Tool, locked: &Locked) -> String {
     hints + &format!("hint: run `{} init`\n", tool.command())
 }
 
-fn locked(project: &Project<'_>, tool: Tool) -> Result<Vec<Locked>, SwitchError> {
-    Some(project.locked()?).filter(|providers| !providers.is_empty()).ok_or(SwitchError::NotLocked(tool))
+fn locked_providers(project: &Project<'_>, tool: Tool) -> Result<Vec<LockedProvider>, SwitchError> {
+    Some(project.locked_providers()?).filter(|providers| !providers.is_empty()).ok_or(SwitchError::NotLocked(tool))
 }
 
 /// One entry of the lock file.
 struct Provider<'a> {
     machine: &'a Machine,
     project: &'a Project<'a>,
-    locked: &'a Locked,
+    locked: &'a LockedProvider,
 }
 
 impl Provider<'_> {
     /// Returns whether `init` can reinstall denobridge, and finds no other build of the provider.
     fn switch(&self) -> Result<bool, HostError> {
-        let Locked { address, version, hashes, .. } = self.locked;
+        let LockedProvider { address, version, hashes, .. } = self.locked;
         let saved = self.saved_hashes();
         if !saved.exists() {
-            files::write_if_changed(&saved, hashes.join("\n").as_bytes()).map_err(writing(&saved))?;
+            files::write_if_changed(&saved, hashes.join("\n").as_bytes()).map_err(write_error(&saved))?;
         }
         let file = provider_path(Path::new(""), PROVIDER_NAME, &version.to_string());
         // With a link, upgrading denobridge would invalidate the checksum.
-        let occupy = |slot: &Slot| slot.occupy(self.machine.program()?, file_name(&file), true);
-        let installed = self.installed()?;
+        let occupy = |slot: &Slot| slot.install(self.machine.program()?, file_name(&file), true);
+        let installed = self.installed_slot()?;
         occupy(&installed)?;
 
         // `init` copies packages from a mirror to the plugin cache, where denobridge would replace the Go provider for
@@ -123,7 +123,7 @@ impl Provider<'_> {
         let is_mirrored = search.searches(&self.local_folder().join("plugins"), address)
             && (is_local || search.plugin_cache().is_none());
         if is_mirrored {
-            occupy(&self.mirrored()?)?;
+            occupy(&self.mirror_slot()?)?;
         }
 
         // At the local address, the other checksums belong to the denobridge builds of other team members.
@@ -137,7 +137,7 @@ impl Provider<'_> {
 
     /// Returns whether there was a backup to restore.
     fn undo(&self) -> Result<bool, HostError> {
-        let (saved, installed) = (self.saved_hashes(), self.installed()?);
+        let (saved, installed) = (self.saved_hashes(), self.installed_slot()?);
         match user_file::read_text(&saved) {
             Ok(text) => {
                 let hashes: Vec<_> = text.lines().map(str::to_owned).collect();
@@ -146,11 +146,11 @@ impl Provider<'_> {
             // The lock file was restored together with another data folder.
             Err(error) if error.kind() == ErrorKind::NotFound && installed.has_backup() => {}
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
-            Err(error) => return Err(reading(&saved)(error)),
+            Err(error) => return Err(read_error(&saved)(error)),
         }
         // The mirror comes last, because the data folder can link to it.
         installed.restore()?;
-        let mirrored = self.mirrored()?;
+        let mirrored = self.mirror_slot()?;
         mirrored.restore()?;
         remove(&saved)?;
         prune(&installed.backup, &self.project.data_folder());
@@ -169,19 +169,19 @@ impl Provider<'_> {
     }
 
     /// The package that the tool runs.
-    fn installed(&self) -> Result<Slot, HostError> {
+    fn installed_slot(&self) -> Result<Slot, HostError> {
         self.slot(&self.project.data_folder(), "providers")
     }
 
     /// The package in the project's implied local mirror, which stops `init` from querying the registry.
-    fn mirrored(&self) -> Result<Slot, HostError> {
+    fn mirror_slot(&self) -> Result<Slot, HostError> {
         self.slot(&self.local_folder(), "plugins")
     }
 
     fn slot(&self, root: &Path, packages: &str) -> Result<Slot, HostError> {
         let folder = package_folder(&root.join(packages), self.locked);
         let program = self.machine.program()?;
-        let occupant = executable_in(&folder).map_or(Ok(None), |file| Build::of(&file, program))?;
+        let occupant = executable_in(&folder).map_or(Ok(None), |file| Build::identify(&file, program))?;
         Ok(Slot { folder, backup: package_folder(&root.join(BACKUPS), self.locked), occupant })
     }
 }

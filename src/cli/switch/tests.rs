@@ -23,7 +23,7 @@ struct Home {
 impl Home {
     fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let home = Self { machine: Machine::at(folder.path()), folder };
+        let home = Self { machine: Machine::with_home(folder.path()), folder };
         let package = package(".terraform/providers");
         home.write(&format!("{package}/terraform-provider-denobridge_v0.4.1"), "Go provider");
         home.write(&format!("{package}/LICENSE"), "license");

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{ArgGroup, Args, ValueEnum};
 use serde_json::Value as Json;
 
-use super::state_file::Launch;
+use super::state_file::LaunchSettings;
 use crate::cli::local::input;
 use crate::cli::local::package::Settings;
 use crate::cli::local::permissions::PermissionFlags;
@@ -30,7 +30,7 @@ pub(super) enum Kind {
 
 /// An alternative to running the script's lifecycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Only {
+pub(super) enum Mode {
     /// Print the schema that the script declares for typed packages
     Schema,
 }
@@ -46,7 +46,7 @@ pub(crate) struct Arguments {
     pub(super) script: String,
     /// Inspect the script instead of running its lifecycle
     #[arg(value_enum, value_name = "schema")]
-    pub(super) only: Option<Only>,
+    pub(super) only: Option<Mode>,
     /// The script's kind [default: the kind that its schema declares, or resource]
     #[arg(long, value_enum)]
     pub(super) kind: Option<Kind>,
@@ -124,7 +124,7 @@ pub(super) struct Inputs {
     /// Each `--argument`.
     pub call: Vec<Json>,
     pub settings: Settings,
-    pub launch: Launch,
+    pub launch: LaunchSettings,
 }
 
 impl Arguments {
@@ -141,7 +141,7 @@ impl Arguments {
             write_only: write_only.transpose()?.unwrap_or_default(),
             call: self.argument.iter().map(|text| input::json("--argument", text)).collect::<Result<_, _>>()?,
             settings: Settings::parse(self.config.as_deref(), self.sensitive_config.as_deref(), self.deno.as_deref())?,
-            launch: Launch { permissions, config_file: self.config_file.clone() },
+            launch: LaunchSettings { permissions, config_file: self.config_file.clone() },
         })
     }
 

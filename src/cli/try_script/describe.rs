@@ -8,10 +8,10 @@ use denobridge_deno::command::{Location, NO_CONFIG};
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::local::package::Settings;
-use crate::typed::Outcome;
+use crate::script_package::Outcome;
 
 /// A script and the result of requesting its schema.
-pub(super) struct Described {
+pub(super) struct DescribedScript {
     pub location: Location,
     pub outcome: Outcome,
 }
@@ -22,7 +22,7 @@ pub(super) async fn describe(
     config_file: Option<&str>,
     settings: &Settings,
     stop: &CancellationToken,
-) -> Result<Described, String> {
+) -> Result<DescribedScript, String> {
     let (collector, call) = (settings.collector()?, Call::new().with_cancellation(stop.clone()));
     let here = std::env::current_dir().map_err(|error| error.to_string())?;
     let location = Location::parse(script, &here).map_err(|error| error.to_string())?;
@@ -39,7 +39,7 @@ pub(super) async fn describe(
         }
     };
     let collected = collected.map_err(|error| redact_urls(&error.to_string()))?.pop();
-    Ok(Described { location, outcome: collected.map_or(Outcome::NotAScript, |script| script.outcome) })
+    Ok(DescribedScript { location, outcome: collected.map_or(Outcome::NotAScript, |script| script.outcome) })
 }
 
 /// The last component of a path or URL.

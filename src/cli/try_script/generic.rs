@@ -1,6 +1,6 @@
 //! Runs a script through the generic provider, as `denobridge_resource` and its siblings do.
 
-use denobridge_scripts::scripted::{self, ScriptedOptions};
+use denobridge_scripts::generic::{self, ScriptedOptions};
 use serde_json::{Value as Json, json};
 
 use super::arguments::Kind;
@@ -13,7 +13,7 @@ pub(super) async fn target(run: &Run<'_>, kind: Kind) -> Result<Target, Failure>
 
     let settings = &inputs.settings;
     let options = ScriptedOptions { runtime: run.runtime.clone(), deno: settings.deno.as_ref().map(Into::into) };
-    let provider = scripted::provider(options).map_err(|error| error.to_string())?;
+    let provider = generic::provider(options).map_err(|error| error.to_string())?;
     let host = local::start(provider, run.printer, &run.interrupts.stop).await?;
     let config = json!({
         "deno_binary_path": settings.deno,
@@ -60,11 +60,11 @@ pub(super) async fn target(run: &Run<'_>, kind: Kind) -> Result<Target, Failure>
 
 fn type_name(kind: Kind) -> &'static str {
     match kind {
-        Kind::Resource | Kind::List => scripted::RESOURCE,
-        Kind::Datasource => scripted::DATA_SOURCE,
-        Kind::Ephemeral => scripted::EPHEMERAL_RESOURCE,
-        Kind::Action => scripted::ACTION,
-        Kind::Function => scripted::FUNCTION,
+        Kind::Resource | Kind::List => generic::RESOURCE,
+        Kind::Datasource => generic::DATA_SOURCE,
+        Kind::Ephemeral => generic::EPHEMERAL_RESOURCE,
+        Kind::Action => generic::ACTION,
+        Kind::Function => generic::FUNCTION,
     }
 }
 

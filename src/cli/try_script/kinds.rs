@@ -6,8 +6,8 @@ use denobridge_framework::host::{Host, ListedObject};
 
 use super::Target;
 use super::arguments::Kind;
+use crate::cli::local::display;
 use crate::cli::local::findings::Findings;
-use crate::cli::local::show;
 
 /// Terraform's default limit for list results.
 const LIST_LIMIT: i64 = 100;
@@ -60,8 +60,8 @@ async fn data_source(
     let config = configured!(source, findings, written);
     findings.printer.heading("read");
     if let Some(Some(state)) = findings.value("read", source.read(&config).await) {
-        findings.printer.good("read");
-        findings.printer.learned(&source.marked(&config), &source.marked(&state));
+        findings.printer.success("read");
+        findings.printer.resolved_unknowns(&source.marked(&config), &source.marked(&state));
     }
     Ok(())
 }
@@ -77,20 +77,20 @@ async fn ephemeral(
     let config = configured!(resource, findings, written);
     findings.printer.heading("open");
     let Some(Some(mut open)) = findings.value("open", resource.open(&config).await) else { return Ok(()) };
-    findings.printer.good("opened");
-    findings.printer.learned(&resource.marked(&config), &resource.marked(&open.value));
+    findings.printer.success("opened");
+    findings.printer.resolved_unknowns(&resource.marked(&config), &resource.marked(&open.value));
     if open.renew_at.is_some() {
         findings.printer.heading("renew (without waiting for the renewal time)");
         let step = resource.renew(open).await;
         if findings.succeeded("renew", &step.report) {
-            findings.printer.good("renewed");
+            findings.printer.success("renewed");
         }
         open = step.value;
     }
     findings.printer.heading("close");
     let resource = cleanup.ephemeral_resource(&target.type_name, name)?;
     if findings.value("close", resource.close(open).await).is_some() {
-        findings.printer.good("closed");
+        findings.printer.success("closed");
     }
     Ok(())
 }
@@ -100,7 +100,7 @@ async fn action(target: &Target, findings: &mut Findings<'_>, name: &str, writte
     let config = configured!(action, findings, written);
     findings.printer.heading("invoke");
     if findings.value("invoke", action.invoke(&config).await).is_some() {
-        findings.printer.good("done");
+        findings.printer.success("done");
     }
     Ok(())
 }
@@ -112,17 +112,17 @@ async fn list(target: &Target, findings: &mut Findings<'_>, name: &str, written:
     findings.printer.heading("list");
     let step = list.list(&config, true, LIST_LIMIT).await;
     for ListedObject { identity, display_name, object } in &step.value {
-        findings.printer.note(&format!("{display_name}: {}", show::value(identity)));
+        findings.printer.note(&format!("{display_name}: {}", display::value(identity)));
         let Some(object) = object else { continue };
         if target.is_typed {
-            findings.printer.note(&format!("  {}", show::value(&resource.marked(object))));
+            findings.printer.note(&format!("  {}", display::value(&resource.marked(object))));
         } else {
-            let state = |name: &str| resource.marked(object).attribute(name).map(show::value).unwrap_or_default();
+            let state = |name: &str| resource.marked(object).attribute(name).map(display::value).unwrap_or_default();
             findings.printer.note(&format!("  props = {}, state = {}", state("props"), state("state")));
         }
     }
     if findings.succeeded("list", &step.report) {
-        findings.printer.good(&format!("found {}", step.value.len()));
+        findings.printer.success(&format!("found {}", step.value.len()));
     }
     Ok(())
 }
@@ -132,7 +132,7 @@ async fn function(target: &Target, findings: &mut Findings<'_>) -> Result<(), Di
     findings.printer.heading("call");
     if let Some(result) = findings.value("call", function.call(&target.call).await) {
         let result = result.unwrap_or_else(|| Value::null(Type::Dynamic));
-        findings.printer.good(&format!("returned {}", show::value(&result)));
+        findings.printer.success(&format!("returned {}", display::value(&result)));
     }
     Ok(())
 }

@@ -8,12 +8,12 @@ use super::Target;
 use super::arguments::Arguments;
 use super::session::Session;
 use super::state_file::StateFile;
+use crate::cli::local::display;
 use crate::cli::local::printer::Printer;
-use crate::cli::local::show;
 
 /// Creates the object and applies each update. Returns the state, even after a failure, so that [`clean_up`] can delete
 /// the object.
-pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, target: &Target) -> Option<ResourceState> {
+pub(super) async fn run_full(session: &mut Session<'_>, printer: &Printer, target: &Target) -> Option<ResourceState> {
     let mut state = None;
     for (index, written) in target.configurations.iter().enumerate() {
         printer.heading(if index == 0 { "plan" } else { "plan the change" });
@@ -21,15 +21,15 @@ pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, target: 
         let Some(plan) = session.plan(&config, state.as_ref()).await else { break };
         printer.heading(&plan.action.to_string());
         state = session.apply(&plan, &config).await;
-        let Some(present) = state.as_ref().filter(|_| !session.failed()) else { break };
+        let Some(present) = state.as_ref().filter(|_| !session.has_failed()) else { break };
         printer.heading("read");
         state = session.refresh(present).await;
-        if state.is_none() && !session.failed() {
+        if state.is_none() && !session.has_failed() {
             session.fail("read", "`read` reports that the object does not exist immediately after apply");
         }
-        let Some(present) = state.as_ref().filter(|_| !session.failed()) else { break };
+        let Some(present) = state.as_ref().filter(|_| !session.has_failed()) else { break };
         session.expect_empty_plan(&config, present).await;
-        if session.failed() {
+        if session.has_failed() {
             break;
         }
     }
@@ -40,13 +40,13 @@ pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, target: 
 pub(super) async fn clean_up(session: &mut Session<'_>, printer: &Printer, state: &ResourceState) {
     printer.heading("delete");
     if let Some(left) = session.destroy(state).await {
-        let id = left.value.attribute("id").map(show::value).unwrap_or_default();
+        let id = left.value.attribute("id").map(display::value).unwrap_or_default();
         printer.note(&format!("the object {id} may still exist and is not tracked in any state; delete it manually"));
     }
 }
 
 /// Runs one operation against a state file, like one `terraform` command.
-pub(super) async fn step(
+pub(super) async fn run_step(
     session: &mut Session<'_>,
     printer: &Printer,
     arguments: &Arguments,
@@ -68,7 +68,7 @@ pub(super) async fn step(
     };
     if let Some(id) = &target.import {
         if state.is_some() {
-            return Err(format!("{} already tracks an object\n  hint: import into a new state file", file.shown()));
+            return Err(format!("{} already tracks an object\n  hint: import into a new state file", file.display()));
         }
         printer.heading("import");
         let imported = session.import(id).await;
@@ -77,7 +77,7 @@ pub(super) async fn step(
     if let Some(known) = &state {
         printer.heading("read");
         state = session.refresh(known).await;
-        if session.failed() {
+        if session.has_failed() {
             return Ok(());
         }
     }

@@ -20,14 +20,14 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use denobridge_core::url::redact_urls;
 use denobridge_framework::host::Host;
-use denobridge_scripts::scripted::{self, Runtime};
+use denobridge_scripts::generic::{RESOURCE, Runtime};
 
 use super::local::findings::Findings;
 use super::local::interrupt::Interrupts;
 use super::local::printer::Printer;
 use super::local::style::Style;
 use super::local::{self, Failure};
-use arguments::{Inputs, Kind, Only};
+use arguments::{Inputs, Kind, Mode};
 use session::Session;
 use state_file::StateFile;
 
@@ -57,13 +57,13 @@ struct Target {
 
 /// Runs the command. Exits with 1 on failure.
 pub(super) async fn run(arguments: &Arguments) -> ExitCode {
-    let style = Style::of_standard_output();
+    let style = Style::for_stdout();
     let mut printer = Printer::new(Box::new(std::io::stdout()), style, arguments.verbosity());
     if let Some(path) = &arguments.record {
         match File::create(path) {
-            Ok(file) => printer = printer.recording_to(Box::new(file)),
+            Ok(file) => printer = printer.with_recording(Box::new(file)),
             Err(error) => {
-                printer.bad(&format!("failed to write --record {}: {error}", path.display()));
+                printer.failure(&format!("failed to write --record {}: {error}", path.display()));
                 return ExitCode::FAILURE;
             }
         }
@@ -87,7 +87,7 @@ async fn run_with(arguments: &Arguments, printer: &Arc<Printer>, interrupts: &In
 impl Run<'_> {
     async fn execute(mut self) -> Result<bool, Failure> {
         let arguments = self.arguments;
-        if arguments.only == Some(Only::Schema) {
+        if arguments.only == Some(Mode::Schema) {
             self.printer.text(&describe::render(&arguments.script, self.describe().await?.outcome)?);
             return Ok(true);
         }
@@ -96,7 +96,7 @@ impl Run<'_> {
             && let Some((state, launch)) = StateFile::new(path.clone()).read_with_launch()?
         {
             // An object stays with the provider that created it: its stored props need not match any schema.
-            use_schema &= state.type_name != scripted::RESOURCE;
+            use_schema &= state.type_name != RESOURCE;
             if let Some(launch) = launch.filter(|_| arguments.refresh || arguments.destroy) {
                 self.inputs.launch.fill_from(launch);
             }
@@ -109,7 +109,7 @@ impl Run<'_> {
         drive(&self, &target).await
     }
 
-    async fn describe(&self) -> Result<describe::Described, String> {
+    async fn describe(&self) -> Result<describe::DescribedScript, String> {
         let config_file = self.inputs.launch.config_file.as_deref();
         describe::describe(&self.arguments.script, config_file, &self.inputs.settings, &self.interrupts.stop).await
     }
@@ -122,33 +122,33 @@ async fn drive(run: &Run<'_>, target: &Target) -> Result<bool, Failure> {
     if target.kind != Kind::Resource {
         let mut findings = Findings::new(printer);
         kinds::run(target, &cleanup, &mut findings, &name).await?;
-        return Ok(findings.verdict("all steps passed"));
+        return Ok(findings.print_summary("all steps passed"));
     }
     let mut session = Session::new(target.host.resource(&target.type_name, &name)?, printer, target.is_typed);
     if let Some(path) = &arguments.state {
         let file = StateFile::new(path.clone()).with_launch(target.is_typed.then(|| run.inputs.launch.clone()));
-        lifecycle::step(&mut session, printer, arguments, target, &file).await?;
-        return Ok(session.verdict("done"));
+        lifecycle::run_step(&mut session, printer, arguments, target, &file).await?;
+        return Ok(session.print_summary("done"));
     }
     if let Some(id) = &target.import {
         printer.heading("import");
         session.import(id).await;
-        return Ok(session.verdict("the object can be imported; nothing was changed"));
+        return Ok(session.print_summary("the object can be imported; nothing was changed"));
     }
     if arguments.plan {
         printer.heading("plan");
         if let Some(config) = target.configurations.first().and_then(|written| session.config(written)) {
             session.plan(&config, None).await;
         }
-        return Ok(session.verdict("planned; nothing was changed"));
+        return Ok(session.print_summary("planned; nothing was changed"));
     }
-    let state = lifecycle::whole(&mut session, printer, target).await;
+    let state = lifecycle::run_full(&mut session, printer, target).await;
     if let Some(state) = state {
         // Cleanup uses a host that the first interrupt does not cancel.
         session.switch_to(cleanup.resource(&target.type_name, &name)?);
         lifecycle::clean_up(&mut session, printer, &state).await;
     }
-    Ok(session.verdict("all lifecycle steps passed"))
+    Ok(session.print_summary("all lifecycle steps passed"))
 }
 
 /// The instance name for messages: the script's file stem, converted to an identifier.

@@ -4,9 +4,9 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{Plan, Report, ResourceHost, ResourceState};
 
+use crate::cli::local::display;
 use crate::cli::local::findings::Findings;
 use crate::cli::local::printer::Printer;
-use crate::cli::local::show;
 
 /// The run of one resource.
 pub(super) struct Session<'s> {
@@ -30,8 +30,8 @@ impl<'s> Session<'s> {
         self.resource = resource;
     }
 
-    pub(super) fn failed(&self) -> bool {
-        self.findings.failed()
+    pub(super) fn has_failed(&self) -> bool {
+        self.findings.has_failed()
     }
 
     /// Records a failure that has no diagnostic.
@@ -88,7 +88,7 @@ impl<'s> Session<'s> {
         let step = self.resource.apply(plan, config).await;
         let name = plan.action.to_string();
         if self.succeeded(&name, &step.report) {
-            self.printer.good(match plan.action {
+            self.printer.success(match plan.action {
                 Action::NoOp => "nothing to do",
                 Action::Create => "created",
                 Action::Update => "updated",
@@ -98,11 +98,11 @@ impl<'s> Session<'s> {
             // The plan already showed the known values.
             if let Some(state) = &step.value {
                 let planned = self.resource.marked(&plan.after);
-                self.printer.learned(&planned, &self.resource.marked(&state.value));
+                self.printer.resolved_unknowns(&planned, &self.resource.marked(&state.value));
             }
         }
         if let Some(state) = step.value.as_ref().filter(|state| state.tainted) {
-            let id = state.value.attribute("id").map(show::value).unwrap_or_default();
+            let id = state.value.attribute("id").map(display::value).unwrap_or_default();
             self.printer.note(&format!("the object {id} was only partially created; the next apply will replace it"));
         }
         step.value
@@ -117,14 +117,14 @@ impl<'s> Session<'s> {
         match &step.value {
             None => self.printer.note("the object no longer exists"),
             Some(found) if denobridge_core::planning::same_value(&found.value, &state.value) => {
-                self.printer.good("read: no changes");
+                self.printer.success("read: no changes");
             }
             Some(found) => {
                 self.printer.note("the object has changed:");
                 let (before, after) = (self.resource.marked(&state.value), self.resource.marked(&found.value));
                 self.printer.changes(&before, &after, &[]);
                 if !self.is_typed {
-                    self.warn_of_lost_states(&state.value, &found.value);
+                    self.warn_missing_state_fields(&state.value, &found.value);
                 }
             }
         }
@@ -132,7 +132,7 @@ impl<'s> Session<'s> {
     }
 
     /// Warns if `read` omits a state field, because references to it become null.
-    fn warn_of_lost_states(&mut self, before: &Value, after: &Value) {
+    fn warn_missing_state_fields(&mut self, before: &Value, after: &Value) {
         let has = |object: &Value, name: &str| object.attribute(name).is_some_and(|value| !value.is_null());
         for (name, member) in [("state", "state"), ("sensitive_state", "sensitiveState")] {
             if has(before, name) && !has(after, name) {
@@ -149,7 +149,7 @@ impl<'s> Session<'s> {
         if self.succeeded("import", &step.report)
             && let Some(state) = &step.value
         {
-            self.printer.good("imported");
+            self.printer.success("imported");
             let null = Value::null(self.resource.schema().implied_type());
             self.printer.changes(&null, &self.resource.marked(&state.value), &[]);
         }
@@ -159,13 +159,13 @@ impl<'s> Session<'s> {
     pub(super) async fn destroy(&mut self, state: &ResourceState) -> Option<ResourceState> {
         let step = self.resource.destroy(state).await;
         if self.succeeded("delete", &step.report) {
-            self.printer.good("deleted");
+            self.printer.success("deleted");
         }
         step.value
     }
 
     /// Prints the summary and returns whether the run succeeded.
-    pub(super) fn verdict(self, good: &str) -> bool {
-        self.findings.verdict(good)
+    pub(super) fn print_summary(self, good: &str) -> bool {
+        self.findings.print_summary(good)
     }
 }

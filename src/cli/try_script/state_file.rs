@@ -11,18 +11,18 @@ use serde_json::{Value as Json, json};
 
 use crate::cli::local::permissions::PermissionFlags;
 
-/// The field that holds a [`Launch`], next to the fields of [`StoredState`].
+/// The field that holds a [`LaunchSettings`], next to the fields of [`StoredState`].
 const LAUNCH: &str = "launch";
 
 /// How Deno runs the script. The generic resource stores this in its attributes. For a typed resource the state file
 /// stores it, so that `--refresh` and `--destroy` need no further flags either.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Launch {
+pub(super) struct LaunchSettings {
     pub permissions: PermissionFlags,
     pub config_file: Option<String>,
 }
 
-impl Launch {
+impl LaunchSettings {
     /// Takes the settings that the command line omits from `stored`.
     pub(super) fn fill_from(&mut self, stored: Self) {
         if self.permissions.grants_nothing() {
@@ -37,7 +37,7 @@ impl Launch {
 #[derive(Debug)]
 pub(super) struct StateFile {
     path: PathBuf,
-    launch: Option<Launch>,
+    launch: Option<LaunchSettings>,
 }
 
 impl StateFile {
@@ -46,7 +46,7 @@ impl StateFile {
     }
 
     /// Writes `launch` along with the state.
-    pub(super) fn with_launch(self, launch: Option<Launch>) -> Self {
+    pub(super) fn with_launch(self, launch: Option<LaunchSettings>) -> Self {
         Self { launch, ..self }
     }
 
@@ -55,27 +55,27 @@ impl StateFile {
         Ok(self.read_with_launch()?.map(|(state, _)| state))
     }
 
-    pub(super) fn read_with_launch(&self) -> Result<Option<(StoredState, Option<Launch>)>, String> {
+    pub(super) fn read_with_launch(&self) -> Result<Option<(StoredState, Option<LaunchSettings>)>, String> {
         let text = match user_file::read_text(&self.path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(format!("failed to read the state file {}: {error}", self.shown())),
+            Err(error) => return Err(format!("failed to read the state file {}: {error}", self.display())),
         };
         let stored = parse(text.as_bytes())
-            .map_err(|error| format!("{} is not a valid `denobridge try` state file: {error}", self.shown()))?;
+            .map_err(|error| format!("{} is not a valid `denobridge try` state file: {error}", self.display()))?;
         Ok(Some(stored))
     }
 
     /// Checks that the file is writable, so that no object is created without being tracked.
     pub(super) fn check_writable(&self) -> Result<(), String> {
-        let temporary = self.temporary();
-        write_private(&temporary, b"")
-            .and_then(|()| fs::remove_file(&temporary))
-            .map_err(|error| format!("failed to write the state file {}: {error}; no changes were made", self.shown()))
+        let temporary = self.temporary_path();
+        write_private(&temporary, b"").and_then(|()| fs::remove_file(&temporary)).map_err(|error| {
+            format!("failed to write the state file {}: {error}; no changes were made", self.display())
+        })
     }
 
     /// The temporary file for an atomic write.
-    fn temporary(&self) -> PathBuf {
+    fn temporary_path(&self) -> PathBuf {
         let mut temporary = self.path.clone().into_os_string();
         temporary.push(format!(".{}.new", std::process::id()));
         PathBuf::from(temporary)
@@ -83,7 +83,7 @@ impl StateFile {
 
     /// Replaces the file atomically, or removes it if there is no state.
     pub(super) fn write(&self, state: Option<&StoredState>) -> Result<(), String> {
-        let failed = |error: io::Error| format!("failed to write the state file {}: {error}", self.shown());
+        let failed = |error: io::Error| format!("failed to write the state file {}: {error}", self.display());
         let Some(state) = state else {
             return match fs::remove_file(&self.path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => Err(failed(error)),
@@ -96,7 +96,7 @@ impl StateFile {
         }
         let mut text = serde_json::to_vec_pretty(&json).map_err(|error| failed(error.into()))?;
         text.push(b'\n');
-        let temporary = self.temporary();
+        let temporary = self.temporary_path();
         let written = write_private(&temporary, &text).and_then(|()| fs::rename(&temporary, &self.path));
         if written.is_err() {
             let _ = fs::remove_file(&temporary);
@@ -104,12 +104,12 @@ impl StateFile {
         written.map_err(failed)
     }
 
-    pub(super) fn shown(&self) -> std::path::Display<'_> {
+    pub(super) fn display(&self) -> std::path::Display<'_> {
         self.path.display()
     }
 }
 
-fn parse(text: &[u8]) -> serde_json::Result<(StoredState, Option<Launch>)> {
+fn parse(text: &[u8]) -> serde_json::Result<(StoredState, Option<LaunchSettings>)> {
     let mut json: Json = serde_json::from_slice(text)?;
     match json.as_object_mut().and_then(|fields| fields.remove(LAUNCH)) {
         Some(launch) => Ok((serde_json::from_value(json)?, serde_json::from_value(launch)?)),

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use clap::Parser;
 use denobridge_process::children::{Watcher, WatcherProgram};
-use denobridge_scripts::scripted::Runtime;
+use denobridge_scripts::generic::Runtime;
 use denobridge_test_support::deno;
 use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
@@ -20,9 +20,9 @@ struct CommandLine {
 }
 
 #[derive(Clone, Default)]
-struct Shared(Arc<Mutex<Vec<u8>>>);
+struct SharedBuffer(Arc<Mutex<Vec<u8>>>);
 
-impl Write for Shared {
+impl Write for SharedBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.0.lock().unwrap().write(bytes)
     }
@@ -33,9 +33,9 @@ impl Write for Shared {
 }
 
 /// A folder with the script of these tests in it.
-struct Desk(tempfile::TempDir);
+struct Fixture(tempfile::TempDir);
 
-impl Desk {
+impl Fixture {
     fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("note.ts"), include_str!("testdata/note.ts")).unwrap();
@@ -59,7 +59,7 @@ impl Desk {
         let (script, deno) = (self.path("note.ts"), deno());
         let fixed = ["try", &script, "--deno", deno.to_str().unwrap(), "--config-file", "/dev/null"];
         let arguments = CommandLine::parse_from(fixed.iter().chain(arguments)).arguments;
-        let shown = Shared::default();
+        let shown = SharedBuffer::default();
         let printer = Arc::new(Printer::new(Box::new(shown.clone()), Style::PLAIN, arguments.verbosity()));
         // A test program is no watcher.
         let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
@@ -69,11 +69,11 @@ impl Desk {
         if shown.contains("→ create ") {
             assert!(shown.contains("  │ writing "), "the script's own words are missing in\n{shown}");
         }
-        (good, self.cleaned(&shown))
+        (good, self.normalize(&shown))
     }
 
     /// Without what differs from run to run.
-    fn cleaned(&self, shown: &str) -> String {
+    fn normalize(&self, shown: &str) -> String {
         let shown = shown.replace(self.0.path().to_str().unwrap(), "FOLDER");
         let times = regex::Regex::new(r"\(\d+ ms\)").unwrap();
         let shown = times.replace_all(&shown, "(N ms)");
@@ -90,13 +90,13 @@ impl Desk {
     }
 }
 
-fn plan_of(shown: &str) -> &str {
+fn planned_action(shown: &str) -> &str {
     shown.lines().find_map(|line| line.strip_prefix("plan: ")).unwrap_or_else(|| panic!("no plan in\n{shown}"))
 }
 
 #[tokio::test]
 async fn runs_full_lifecycle() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let versions =
         [desk.props("a", "one"), desk.props("a", "two"), desk.props("b", "two")].map(|props| props.to_string());
     let (good, shown) = desk
@@ -109,7 +109,7 @@ async fn runs_full_lifecycle() {
 
 #[tokio::test]
 async fn detects_drift_on_read() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let mut props = desk.props("a", "one");
     props["mischief"] = json!("drift");
     let (good, shown) = desk.run(&["--allow", "read,write", "--props", &props.to_string()]).await;
@@ -120,7 +120,7 @@ async fn detects_drift_on_read() {
 
 #[tokio::test]
 async fn cleans_up_partial_create() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let mut props = desk.props("a", "one");
     props["mischief"] = json!("half");
     let (good, shown) = desk.run(&["--allow", "read,write", "--props", &props.to_string()]).await;
@@ -131,7 +131,7 @@ async fn cleans_up_partial_create() {
 
 #[tokio::test]
 async fn reports_exception_and_missing_permission() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let mut props = desk.props("a", "one");
     let (good, shown) = desk.run(&["--allow", "read", "--props", &props.to_string()]).await;
     insta::assert_snapshot!("a_missing_permission", shown);
@@ -144,28 +144,28 @@ async fn reports_exception_and_missing_permission() {
 
 #[tokio::test]
 async fn runs_steps_with_state_file() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let (one, two) = (desk.props("a", "one"), desk.props("a", "two"));
     let file = desk.path("a");
     let (good, shown) = desk.step(&one, &["--plan"]).await;
-    assert!(good && plan_of(&shown) == "create" && !Path::new(&file).exists(), "{shown}");
+    assert!(good && planned_action(&shown) == "create" && !Path::new(&file).exists(), "{shown}");
     assert!(!Path::new(&desk.path("state.json")).exists(), "a plan stores nothing");
     let (good, shown) = desk.step(&one, &[]).await;
     assert!(good && std::fs::read_to_string(&file).unwrap() == "one", "{shown}");
     let (good, shown) = desk.step(&one, &[]).await;
-    assert!(good && plan_of(&shown) == "no change", "{shown}");
+    assert!(good && planned_action(&shown) == "no change", "{shown}");
     let (good, shown) = desk.step(&two, &[]).await;
-    assert!(good && plan_of(&shown) == "update" && std::fs::read_to_string(&file).unwrap() == "two", "{shown}");
+    assert!(good && planned_action(&shown) == "update" && std::fs::read_to_string(&file).unwrap() == "two", "{shown}");
     std::fs::write(&file, "edited").unwrap();
     let (good, shown) = desk.step(&two, &["--refresh"]).await;
     assert!(good && shown.contains(r#"~ props.text = "two" -> "edited""#), "{shown}");
     let (good, shown) = desk.step(&two, &[]).await;
-    assert!(good && plan_of(&shown) == "update" && std::fs::read_to_string(&file).unwrap() == "two", "{shown}");
+    assert!(good && planned_action(&shown) == "update" && std::fs::read_to_string(&file).unwrap() == "two", "{shown}");
     let (good, shown) = desk.step(&desk.props("b", "two"), &[]).await;
-    assert!(good && plan_of(&shown) == "replace" && !Path::new(&file).exists(), "{shown}");
+    assert!(good && planned_action(&shown) == "replace" && !Path::new(&file).exists(), "{shown}");
     std::fs::remove_file(desk.path("b")).unwrap();
     let (good, shown) = desk.step(&desk.props("b", "two"), &[]).await;
-    assert!(good && shown.contains("the object no longer exists") && plan_of(&shown) == "create", "{shown}");
+    assert!(good && shown.contains("the object no longer exists") && planned_action(&shown) == "create", "{shown}");
     let (good, shown) = desk.step(&two, &["--destroy"]).await;
     assert!(good && !Path::new(&desk.path("b")).exists(), "{shown}");
     assert!(!Path::new(&desk.path("state.json")).exists());
@@ -175,32 +175,32 @@ async fn runs_steps_with_state_file() {
 
 #[tokio::test]
 async fn plan_is_empty_after_import() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let file = desk.path("a");
     std::fs::write(&file, "one").unwrap();
     let props = desk.props("a", "one");
     let (good, shown) = desk.step(&props, &["--import", &file]).await;
     assert!(good && shown.contains("✓ imported"), "{shown}");
     let (good, shown) = desk.step(&props, &["--plan"]).await;
-    assert!(good && plan_of(&shown) == "no change", "{shown}");
+    assert!(good && planned_action(&shown) == "no change", "{shown}");
     let (good, shown) = desk.step(&props, &["--import", &file]).await;
     assert!(!good && shown.contains("already tracks an object"), "{shown}");
 }
 
 #[tokio::test]
 async fn stores_and_replaces_partially_created_object() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let mut props = desk.props("a", "one");
     props["mischief"] = json!("half");
     let (good, shown) = desk.step(&props, &[]).await;
     assert!(!good && Path::new(&desk.path("state.json")).exists(), "{shown}");
     let (good, shown) = desk.step(&desk.props("a", "one"), &["--plan"]).await;
-    assert!(good && plan_of(&shown) == "replace" && shown.contains("tainted by a failed create"), "{shown}");
+    assert!(good && planned_action(&shown) == "replace" && shown.contains("tainted by a failed create"), "{shown}");
 }
 
 #[tokio::test]
 async fn interrupt_cancels_call_and_keeps_state() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let (good, _) = desk.step(&desk.props("a", "one"), &[]).await;
     assert!(good);
     let before = std::fs::read(desk.path("state.json")).unwrap();
@@ -223,7 +223,7 @@ async fn interrupt_cancels_call_and_keeps_state() {
 
 #[tokio::test]
 async fn redacts_secrets() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let props = desk.props("a", "one").to_string();
     let secret = r#"{"pin":"canary-8471"}"#;
     let (good, shown) =
@@ -234,7 +234,7 @@ async fn redacts_secrets() {
 
 #[tokio::test]
 async fn rejects_invalid_arguments_before_running() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let cases: [(&[&str], &str); 4] = [
         (&["--props", "{"], "--props: invalid JSON"),
         (&["--props", "[1]"], "--props: a JSON object is required"),

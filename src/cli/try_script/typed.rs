@@ -11,12 +11,12 @@ use denobridge_process::shell;
 use serde_json::{Value as Json, json};
 
 use super::arguments::{Arguments, Kind};
-use super::describe::{Described, file_name};
+use super::describe::{DescribedScript, file_name};
 use super::{Run, Target};
 use crate::cli::local::package::{PermissionHint, Settings, package_root};
 use crate::cli::local::{self, Failure, input, names};
-use crate::typed::folder::Manifest;
-use crate::typed::{self, Description, Outcome, PackageScript, ScriptPackage};
+use crate::script_package::folder::Manifest;
+use crate::script_package::{self, Description, Outcome, PackageScript, ScriptPackage};
 
 /// The package name when no manifest declares one.
 const DEFAULT_NAME: &str = "script";
@@ -27,7 +27,7 @@ const PERMISSION_HINT: PermissionHint =
 /// Returns `None` if the script must run through the generic provider instead.
 pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
     // If Deno or the script is missing, the generic provider reports that in more detail.
-    let Ok(Described { location, outcome }) = run.describe().await else { return Ok(None) };
+    let Ok(DescribedScript { location, outcome }) = run.describe().await else { return Ok(None) };
     let mut description = match outcome {
         Outcome::Described(description) => *description,
         Outcome::Failed(reason) if location.file().is_none_or(Path::exists) => {
@@ -79,12 +79,12 @@ fn warn_untyped(run: &Run<'_>, reason: &str) {
 /// The declared kind, which `--kind` must not contradict.
 fn kind(arguments: &Arguments, description: &Description) -> Result<Kind, String> {
     let declared = match description.kind {
-        typed::Kind::Resource if arguments.kind == Some(Kind::List) => Kind::List,
-        typed::Kind::Resource => Kind::Resource,
-        typed::Kind::Datasource => Kind::Datasource,
-        typed::Kind::Ephemeral => Kind::Ephemeral,
-        typed::Kind::Action => Kind::Action,
-        typed::Kind::Function => Kind::Function,
+        script_package::Kind::Resource if arguments.kind == Some(Kind::List) => Kind::List,
+        script_package::Kind::Resource => Kind::Resource,
+        script_package::Kind::Datasource => Kind::Datasource,
+        script_package::Kind::Ephemeral => Kind::Ephemeral,
+        script_package::Kind::Action => Kind::Action,
+        script_package::Kind::Function => Kind::Function,
     };
     if arguments.kind.is_some_and(|given| given != declared) {
         let (script, declared) = (redact_urls(&arguments.script), json!(description.kind));

@@ -1,6 +1,6 @@
 //! `denobridge wrap`: installs denobridge as a proxy for a Terraform provider, so that integrations apply to it.
 
-mod place;
+mod install;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -13,7 +13,7 @@ use denobridge_registry::{
 use thiserror::Error;
 
 use super::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
-use super::tell;
+use super::print_outcome;
 use crate::sidecar::SidecarError;
 use crate::wrapped::Wrapped;
 
@@ -59,11 +59,11 @@ enum WrapError {
     )]
     NoAddress(String),
     #[error("--as only applies to local executables, but {0:?} is a provider address")]
-    TwoAddresses(String),
+    ConflictingAddress(String),
     #[error("invalid version \"{0}\": expected MAJOR.MINOR.PATCH, such as 3.6.3")]
     Version(String),
     #[error("failed to install {}: {reason}", path.display())]
-    Place { path: PathBuf, reason: std::io::Error },
+    Install { path: PathBuf, reason: std::io::Error },
 }
 
 impl From<InstallError> for WrapError {
@@ -74,45 +74,48 @@ impl From<InstallError> for WrapError {
 
 /// Wraps the provider and prints the next steps. Exits with 1 on failure.
 pub async fn run(arguments: &Arguments) -> ExitCode {
-    tell(wrap(arguments, &Environment::of_process()).await)
+    print_outcome(wrap(arguments, &Environment::of_process()).await)
 }
 
 async fn wrap(arguments: &Arguments, environment: &Environment) -> Result<String, WrapError> {
     let (found, warnings) = if is_local_path(&arguments.provider) {
-        (local(arguments, environment)?, Vec::new())
+        (resolve_local(arguments, environment)?, Vec::new())
     } else {
-        installed(arguments, environment).await?
+        resolve_installed(arguments, environment).await?
     };
-    let wrapped = behind(found)?;
-    let placed = place::place(arguments, &wrapped)?;
+    let wrapped = resolve_wrapped(found)?;
+    let placed = install::install_wrapper(arguments, &wrapped)?;
     let warnings: String = warnings.iter().map(|warning| format!("warning: {warning}\n")).collect();
-    Ok(warnings + &place::report(arguments, &wrapped, &placed))
+    Ok(warnings + &install::report(arguments, &wrapped, &placed))
 }
 
 /// Resolves a provider by path.
-fn local(arguments: &Arguments, environment: &Environment) -> Result<Wrapped, WrapError> {
+fn resolve_local(arguments: &Arguments, environment: &Environment) -> Result<Wrapped, WrapError> {
     let found = LocalProvider::find(&arguments.provider, environment)?;
     let Some(address) = &arguments.address else { return Err(WrapError::NoAddress(found.given)) };
     let version = if arguments.version.is_empty() { NO_VERSION } else { &arguments.version };
     let version = version.strip_prefix('v').unwrap_or(version);
     let version = parse_version(version).map_err(|_| WrapError::Version(version.to_owned()))?;
-    let address = ProviderAddress::parse(&with_host(arguments, address)).map_err(InstallError::from)?;
+    let address = ProviderAddress::parse(&qualify_address(arguments, address)).map_err(InstallError::from)?;
     Ok(Wrapped { address: address.to_string(), version: version.to_string(), program: found.executable })
 }
 
 /// Resolves a provider by address, from a local installation or its registry.
-async fn installed(arguments: &Arguments, environment: &Environment) -> Result<(Wrapped, Vec<String>), WrapError> {
+async fn resolve_installed(
+    arguments: &Arguments,
+    environment: &Environment,
+) -> Result<(Wrapped, Vec<String>), WrapError> {
     if arguments.address.is_some() {
-        return Err(WrapError::TwoAddresses(arguments.provider.clone()));
+        return Err(WrapError::ConflictingAddress(arguments.provider.clone()));
     }
-    let requirement = Requirement::parse(&with_host(arguments, &arguments.provider), &arguments.version)?;
+    let requirement = Requirement::parse(&qualify_address(arguments, &arguments.provider), &arguments.version)?;
     let installed = Installer::from_environment(environment)?.install(&requirement).await?;
     let (address, version) = (requirement.address.to_string(), installed.version.to_string());
     Ok((Wrapped { address, version, program: installed.path }, installed.warnings))
 }
 
 /// Qualifies the address with the tool's default host and namespace.
-fn with_host(arguments: &Arguments, address: &str) -> String {
+fn qualify_address(arguments: &Arguments, address: &str) -> String {
     let host = if arguments.tofu { OPENTOFU_REGISTRY } else { TERRAFORM_REGISTRY };
     match address.split('/').count() {
         1 => format!("{host}/hashicorp/{address}"),
@@ -122,13 +125,13 @@ fn with_host(arguments: &Arguments, address: &str) -> String {
 }
 
 /// Resolves an existing wrapper to the provider that it wraps.
-fn behind(found: Wrapped) -> Result<Wrapped, WrapError> {
+fn resolve_wrapped(found: Wrapped) -> Result<Wrapped, WrapError> {
     let program = match Wrapped::behind(&found.program)? {
         Some(inner) => inner.program,
         None => found.program,
     };
     // The path must not depend on Terraform's working directory.
-    let absolute = std::path::absolute(&program).map_err(|reason| WrapError::Place { path: program, reason })?;
+    let absolute = std::path::absolute(&program).map_err(|reason| WrapError::Install { path: program, reason })?;
     Ok(Wrapped { program: absolute, ..found })
 }
 
@@ -154,7 +157,7 @@ mod tests {
         }
     }
 
-    async fn wrapped(arguments: &Arguments, folder: &Path) -> Result<String, String> {
+    async fn run_wrap(arguments: &Arguments, folder: &Path) -> Result<String, String> {
         let told = wrap(arguments, &Environment::new([], folder)).await.map_err(|error| error.to_string())?;
         let told = told.replace(&*folder.to_string_lossy(), "[DIR]");
         Ok(told.replace(&Platform::current().to_string(), "[PLATFORM]"))
@@ -171,7 +174,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         provider(folder.path());
         let arguments = arguments(folder.path());
-        insta::assert_snapshot!(wrapped(&arguments, folder.path()).await.unwrap());
+        insta::assert_snapshot!(run_wrap(&arguments, folder.path()).await.unwrap());
         let place = folder.path().join("mirror/registry.terraform.io/hashicorp/time/0.13.1");
         let program = place.join(Platform::current().to_string()).join("terraform-provider-time_v0.13.1");
         assert!(program.exists());
@@ -180,7 +183,7 @@ mod tests {
 
         // Wrapping a wrapper resolves to the original provider.
         let again = Arguments { provider: program.display().to_string(), dev: true, ..arguments };
-        insta::assert_snapshot!("for_development", wrapped(&again, folder.path()).await.unwrap());
+        insta::assert_snapshot!("for_development", run_wrap(&again, folder.path()).await.unwrap());
         assert_eq!(Wrapped::behind(&program).unwrap().unwrap(), inner);
     }
 
@@ -195,7 +198,7 @@ mod tests {
         for (arguments, expected) in
             [(nameless, "--as"), (twice, "--as only applies to local executables"), (latest, "MAJOR.MINOR.PATCH")]
         {
-            let error = wrapped(&arguments, folder.path()).await.unwrap_err();
+            let error = run_wrap(&arguments, folder.path()).await.unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
     }

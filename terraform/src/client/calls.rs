@@ -9,21 +9,21 @@ use super::ForeignProvider;
 
 /// How long to wait for the process to exit after a connection failure. On a busy machine, the connection can close long
 /// before the exit is reported.
-const EXIT_WAIT: Duration = Duration::from_secs(5);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl ForeignProvider {
     /// Waits for a response.
     ///
     /// A cancelled call is still awaited, because the provider returns partial state that must not be lost. The call is
     /// only abandoned when the grace period expires.
-    pub(super) async fn ask<R>(
+    pub(super) async fn await_response<R>(
         &self,
         call: &Call,
         procedure: &'static str,
         work: impl Future<Output = Result<R, Status>>,
     ) -> Result<R, CallError> {
         if let Some(process) = &self.process
-            && let Some(end) = process.end_so_far().await
+            && let Some(end) = process.exit_report().await
         {
             let message = format!(
                 "{} exited before the {procedure} call and will not restart until the next run: {end}",
@@ -34,48 +34,48 @@ impl ForeignProvider {
         let mut work = std::pin::pin!(work);
         let answered = tokio::select! {
             answered = &mut work => answered,
-            () = passed(call) => return Err(self.too_late()),
+            () = wait_for_deadline(call) => return Err(self.deadline_error()),
             () = call.cancellation().cancelled() => {
                 // Wait for the response even if Stop fails.
                 let _ = self.stop().await;
                 tokio::select! {
                     answered = &mut work => answered,
-                    () = passed(call) => return Err(self.too_late()),
+                    () = wait_for_deadline(call) => return Err(self.deadline_error()),
                     () = tokio::time::sleep(self.stop_grace) => return Err(CallError::Cancelled),
                 }
             }
         };
         match answered {
             Ok(answer) => Ok(answer),
-            Err(status) => Err(self.failure(procedure, status).await),
+            Err(status) => Err(self.status_to_error(procedure, status).await),
         }
     }
 
-    fn too_late(&self) -> CallError {
+    fn deadline_error(&self) -> CallError {
         CallError::DeadlineExceeded { whom: self.name.clone(), limit: "the operation timeout".to_owned() }
     }
 
     /// Converts a status to an error. A process exit takes precedence over the connection error.
-    pub(crate) async fn failure(&self, procedure: &'static str, status: Status) -> CallError {
+    pub(crate) async fn status_to_error(&self, procedure: &'static str, status: Status) -> CallError {
         let broken = matches!(status.code(), Code::Unavailable | Code::Unknown | Code::Internal | Code::Cancelled);
         if let Some(process) = self.process.as_ref().filter(|_| broken) {
             // Only a status that the transport produced has a source, whatever its code.
             let is_disconnected = status.code() == Code::Unavailable || std::error::Error::source(&status).is_some();
-            let wait = if is_disconnected { EXIT_WAIT } else { Duration::from_millis(20) };
-            if let Some(end) = process.ended_within(wait).await {
+            let wait = if is_disconnected { EXIT_TIMEOUT } else { Duration::from_millis(20) };
+            if let Some(end) = process.wait_for_exit_report(wait).await {
                 return CallError::Unavailable { message: format!("{} exited during {procedure}: {end}", self.name) };
             }
         }
-        self.without_process(procedure, &status)
+        self.map_status(procedure, &status)
     }
 
     /// Converts a status without checking the process.
-    pub(super) fn without_process(&self, procedure: &'static str, status: &Status) -> CallError {
+    pub(super) fn map_status(&self, procedure: &'static str, status: &Status) -> CallError {
         let said = status.message();
         match status.code() {
             Code::Unimplemented => CallError::Unimplemented { procedure },
             Code::Cancelled => CallError::Cancelled,
-            Code::DeadlineExceeded => self.too_late(),
+            Code::DeadlineExceeded => self.deadline_error(),
             Code::Unavailable => CallError::Unavailable {
                 message: format!("failed to connect to {} for {procedure}: {said}", self.name),
             },
@@ -87,7 +87,7 @@ impl ForeignProvider {
 }
 
 /// Sleeps until the call's deadline, or forever if it has none.
-async fn passed(call: &Call) {
+async fn wait_for_deadline(call: &Call) {
     match call.deadline() {
         Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
         None => std::future::pending().await,

@@ -5,8 +5,8 @@
 //! values are decoded lazily.
 
 mod calls;
+mod capture;
 mod encoded;
-mod overheard;
 mod procedures;
 mod schema;
 mod transport;
@@ -23,10 +23,10 @@ use tonic::transport::Channel;
 
 use crate::launch::Process;
 use crate::proto::tfplugin6 as pb;
-use crate::wire6::host::Types;
+use crate::wire6::host::RequestTypes;
 use crate::wire6::{Component, ComponentKind, Components};
+pub(crate) use capture::CapturedSchemas;
 use encoded::EncodedClient;
-pub(crate) use overheard::Overheard;
 pub use schema::SchemaStore;
 pub(crate) use transport::Transport;
 
@@ -42,22 +42,22 @@ pub struct ForeignProvider {
     /// The child process, or `None` for a reattached provider.
     process: Option<Process>,
     stop_grace: Duration,
-    schema: OnceCell<Arc<Loaded>>,
+    schema: OnceCell<Arc<LoadedSchema>>,
     schema_store: Option<Arc<dyn SchemaStore>>,
     /// Schema responses captured by the gRPC proxy.
-    overheard: Arc<Overheard>,
+    overheard: Arc<CapturedSchemas>,
     stopped: OnceCell<()>,
 }
 
 /// The schema and the types derived from it.
-struct Loaded {
+struct LoadedSchema {
     catalog: SchemaCatalog,
     components: Components,
     provider: Type,
     meta: Option<Type>,
 }
 
-impl Loaded {
+impl LoadedSchema {
     fn new(catalog: SchemaCatalog) -> Self {
         Self {
             components: Components::default(),
@@ -97,7 +97,7 @@ impl ForeignProvider {
     }
 
     /// The cache of proxied schema responses, which avoids requesting them again.
-    pub(crate) fn overheard(&self) -> &Arc<Overheard> {
+    pub(crate) fn captured_schemas(&self) -> &Arc<CapturedSchemas> {
         &self.overheard
     }
 
@@ -116,16 +116,16 @@ impl ForeignProvider {
     /// Requests shutdown and kills the process after a timeout. A reattached provider keeps running.
     pub async fn shutdown(&self) {
         if let Some(process) = &self.process {
-            process.end().await;
+            process.shutdown().await;
         }
     }
 
     /// Returns the schema, which is cached unless it has errors.
-    async fn loaded(&self, call: &Call) -> Result<Arc<Loaded>, CallError> {
+    async fn load_schema(&self, call: &Call) -> Result<Arc<LoadedSchema>, CallError> {
         if let Some(known) = self.schema.get() {
             return Ok(Arc::clone(known));
         }
-        let loaded = Arc::new(Loaded::new(Box::pin(self.load_catalog(call)).await?));
+        let loaded = Arc::new(LoadedSchema::new(Box::pin(self.load_catalog(call)).await?));
         if !loaded.catalog.diagnostics().has_errors() {
             // Concurrent requests can both load the schema. Either result is valid.
             let _ = self.schema.set(Arc::clone(&loaded));
@@ -134,13 +134,23 @@ impl ForeignProvider {
     }
 
     /// The value types of one component.
-    pub(crate) async fn types(&self, call: &Call, kind: ComponentKind, type_name: &str) -> Result<Types, CallError> {
-        let loaded = self.loaded(call).await?;
+    pub(crate) async fn types(
+        &self,
+        call: &Call,
+        kind: ComponentKind,
+        type_name: &str,
+    ) -> Result<RequestTypes, CallError> {
+        let loaded = self.load_schema(call).await?;
         let component = self.component(&loaded, kind, type_name)?;
-        Ok(Types { component, meta: loaded.meta.clone() })
+        Ok(RequestTypes { component, meta: loaded.meta.clone() })
     }
 
-    fn component(&self, loaded: &Loaded, kind: ComponentKind, type_name: &str) -> Result<Arc<Component>, CallError> {
+    fn component(
+        &self,
+        loaded: &LoadedSchema,
+        kind: ComponentKind,
+        type_name: &str,
+    ) -> Result<Arc<Component>, CallError> {
         let schema = loaded.catalog.get(kind, type_name)?.ok_or_else(|| {
             // Schema errors may explain why the component is missing.
             let reasons =
@@ -163,7 +173,7 @@ impl ForeignProvider {
         self.stopped
             .get_or_init(async || {
                 let asked = self.transport.stop_provider(pb::stop_provider::Request {}).await;
-                answer = asked.map(Into::into).map_err(|status| self.without_process("StopProvider", &status));
+                answer = asked.map(Into::into).map_err(|status| self.map_status("StopProvider", &status));
             })
             .await;
         answer

@@ -28,29 +28,29 @@ use futures::StreamExt as _;
 use tonic::Status;
 
 use super::ForeignProvider;
-use crate::streams::up_to_completion;
+use crate::streams::until_completed;
 use crate::wire6::{ComponentKind, host};
 
 /// An RPC whose values are encoded using a component's types.
-macro_rules! about {
+macro_rules! call_for_type {
     ($self:ident, $call:ident, $request:ident, $kind:ident, $procedure:ident, $name:literal) => {{
         let types = $self.types($call, ComponentKind::$kind, &$request.type_name).await?;
         let request = host::$procedure($request, &types)?;
-        Ok($self.ask($call, $name, $self.transport.$procedure(request)).await?.into())
+        Ok($self.await_response($call, $name, $self.transport.$procedure(request)).await?.into())
     }};
 }
 
 /// An RPC without schema-typed values.
-macro_rules! plain {
+macro_rules! call_provider {
     ($self:ident, $call:ident, $request:ident, $procedure:ident, $name:literal) => {
-        Ok($self.ask($call, $name, $self.transport.$procedure(host::$procedure($request))).await?.into())
+        Ok($self.await_response($call, $name, $self.transport.$procedure(host::$procedure($request))).await?.into())
     };
 }
 
 #[async_trait]
 impl Provider for ForeignProvider {
     async fn get_metadata(&self, call: &Call, _: GetMetadataRequest) -> Result<GetMetadataResponse, CallError> {
-        Ok(self.ask(call, "GetMetadata", self.transport.get_metadata()).await?.into())
+        Ok(self.await_response(call, "GetMetadata", self.transport.get_metadata()).await?.into())
     }
 
     async fn get_provider_schema(
@@ -58,11 +58,11 @@ impl Provider for ForeignProvider {
         call: &Call,
         _: GetProviderSchemaRequest,
     ) -> Result<GetProviderSchemaResponse, CallError> {
-        Ok(self.loaded(call).await?.catalog.complete()?)
+        Ok(self.load_schema(call).await?.catalog.complete()?)
     }
 
     async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
-        Ok(self.loaded(call).await?.catalog.clone())
+        Ok(self.load_schema(call).await?.catalog.clone())
     }
 
     async fn validate_provider_config(
@@ -70,8 +70,11 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ValidateProviderConfigRequest,
     ) -> Result<ValidateProviderConfigResponse, CallError> {
-        let request = host::validate_provider_config(&request, &self.loaded(call).await?.provider)?;
-        Ok(self.ask(call, "ValidateProviderConfig", self.transport.validate_provider_config(request)).await?.into())
+        let request = host::validate_provider_config(&request, &self.load_schema(call).await?.provider)?;
+        Ok(self
+            .await_response(call, "ValidateProviderConfig", self.transport.validate_provider_config(request))
+            .await?
+            .into())
     }
 
     async fn configure_provider(
@@ -79,8 +82,8 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
-        let request = host::configure_provider(request, &self.loaded(call).await?.provider)?;
-        Ok(self.ask(call, "ConfigureProvider", self.transport.configure_provider(request)).await?.into())
+        let request = host::configure_provider(request, &self.load_schema(call).await?.provider)?;
+        Ok(self.await_response(call, "ConfigureProvider", self.transport.configure_provider(request)).await?.into())
     }
 
     async fn stop_provider(&self, _: &Call, _: StopProviderRequest) -> Result<StopProviderResponse, CallError> {
@@ -92,7 +95,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ValidateResourceConfigRequest,
     ) -> Result<ValidateResourceConfigResponse, CallError> {
-        about!(self, call, request, Resource, validate_resource_config, "ValidateResourceConfig")
+        call_for_type!(self, call, request, Resource, validate_resource_config, "ValidateResourceConfig")
     }
 
     async fn read_resource(
@@ -100,7 +103,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ReadResourceRequest,
     ) -> Result<ReadResourceResponse, CallError> {
-        about!(self, call, request, Resource, read_resource, "ReadResource")
+        call_for_type!(self, call, request, Resource, read_resource, "ReadResource")
     }
 
     async fn plan_resource_change(
@@ -108,7 +111,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: PlanResourceChangeRequest,
     ) -> Result<PlanResourceChangeResponse, CallError> {
-        about!(self, call, request, Resource, plan_resource_change, "PlanResourceChange")
+        call_for_type!(self, call, request, Resource, plan_resource_change, "PlanResourceChange")
     }
 
     async fn apply_resource_change(
@@ -116,7 +119,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
-        about!(self, call, request, Resource, apply_resource_change, "ApplyResourceChange")
+        call_for_type!(self, call, request, Resource, apply_resource_change, "ApplyResourceChange")
     }
 
     async fn import_resource_state(
@@ -124,7 +127,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ImportResourceStateRequest,
     ) -> Result<ImportResourceStateResponse, CallError> {
-        about!(self, call, request, Resource, import_resource_state, "ImportResourceState")
+        call_for_type!(self, call, request, Resource, import_resource_state, "ImportResourceState")
     }
 
     async fn generate_resource_config(
@@ -132,7 +135,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: GenerateResourceConfigRequest,
     ) -> Result<GenerateResourceConfigResponse, CallError> {
-        about!(self, call, request, Resource, generate_resource_config, "GenerateResourceConfig")
+        call_for_type!(self, call, request, Resource, generate_resource_config, "GenerateResourceConfig")
     }
 
     async fn validate_data_resource_config(
@@ -140,7 +143,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ValidateDataResourceConfigRequest,
     ) -> Result<ValidateDataResourceConfigResponse, CallError> {
-        about!(self, call, request, DataSource, validate_data_resource_config, "ValidateDataResourceConfig")
+        call_for_type!(self, call, request, DataSource, validate_data_resource_config, "ValidateDataResourceConfig")
     }
 
     async fn read_data_source(
@@ -148,7 +151,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ReadDataSourceRequest,
     ) -> Result<ReadDataSourceResponse, CallError> {
-        about!(self, call, request, DataSource, read_data_source, "ReadDataSource")
+        call_for_type!(self, call, request, DataSource, read_data_source, "ReadDataSource")
     }
 
     async fn validate_ephemeral_resource_config(
@@ -156,7 +159,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ValidateEphemeralResourceConfigRequest,
     ) -> Result<ValidateEphemeralResourceConfigResponse, CallError> {
-        about!(
+        call_for_type!(
             self,
             call,
             request,
@@ -171,7 +174,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: OpenEphemeralResourceRequest,
     ) -> Result<OpenEphemeralResourceResponse, CallError> {
-        about!(self, call, request, EphemeralResource, open_ephemeral_resource, "OpenEphemeralResource")
+        call_for_type!(self, call, request, EphemeralResource, open_ephemeral_resource, "OpenEphemeralResource")
     }
 
     async fn validate_list_resource_config(
@@ -179,7 +182,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ValidateListResourceConfigRequest,
     ) -> Result<ValidateListResourceConfigResponse, CallError> {
-        about!(self, call, request, ListResource, validate_list_resource_config, "ValidateListResourceConfig")
+        call_for_type!(self, call, request, ListResource, validate_list_resource_config, "ValidateListResourceConfig")
     }
 
     async fn validate_action_config(
@@ -187,11 +190,11 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ValidateActionConfigRequest,
     ) -> Result<ValidateActionConfigResponse, CallError> {
-        about!(self, call, request, Action, validate_action_config, "ValidateActionConfig")
+        call_for_type!(self, call, request, Action, validate_action_config, "ValidateActionConfig")
     }
 
     async fn plan_action(&self, call: &Call, request: PlanActionRequest) -> Result<PlanActionResponse, CallError> {
-        about!(self, call, request, Action, plan_action, "PlanAction")
+        call_for_type!(self, call, request, Action, plan_action, "PlanAction")
     }
 
     async fn validate_state_store_config(
@@ -199,7 +202,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ValidateStateStoreConfigRequest,
     ) -> Result<ValidateStateStoreConfigResponse, CallError> {
-        about!(self, call, request, StateStore, validate_state_store_config, "ValidateStateStoreConfig")
+        call_for_type!(self, call, request, StateStore, validate_state_store_config, "ValidateStateStoreConfig")
     }
 
     async fn configure_state_store(
@@ -207,7 +210,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: ConfigureStateStoreRequest,
     ) -> Result<ConfigureStateStoreResponse, CallError> {
-        about!(self, call, request, StateStore, configure_state_store, "ConfigureStateStore")
+        call_for_type!(self, call, request, StateStore, configure_state_store, "ConfigureStateStore")
     }
 
     async fn upgrade_resource_state(
@@ -215,7 +218,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: UpgradeResourceStateRequest,
     ) -> Result<UpgradeResourceStateResponse, CallError> {
-        plain!(self, call, request, upgrade_resource_state, "UpgradeResourceState")
+        call_provider!(self, call, request, upgrade_resource_state, "UpgradeResourceState")
     }
 
     async fn upgrade_resource_identity(
@@ -223,7 +226,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: UpgradeResourceIdentityRequest,
     ) -> Result<UpgradeResourceIdentityResponse, CallError> {
-        plain!(self, call, request, upgrade_resource_identity, "UpgradeResourceIdentity")
+        call_provider!(self, call, request, upgrade_resource_identity, "UpgradeResourceIdentity")
     }
 
     async fn move_resource_state(
@@ -231,7 +234,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: MoveResourceStateRequest,
     ) -> Result<MoveResourceStateResponse, CallError> {
-        plain!(self, call, request, move_resource_state, "MoveResourceState")
+        call_provider!(self, call, request, move_resource_state, "MoveResourceState")
     }
 
     async fn renew_ephemeral_resource(
@@ -239,7 +242,7 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: RenewEphemeralResourceRequest,
     ) -> Result<RenewEphemeralResourceResponse, CallError> {
-        plain!(self, call, request, renew_ephemeral_resource, "RenewEphemeralResource")
+        call_provider!(self, call, request, renew_ephemeral_resource, "RenewEphemeralResource")
     }
 
     async fn close_ephemeral_resource(
@@ -247,24 +250,24 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: CloseEphemeralResourceRequest,
     ) -> Result<CloseEphemeralResourceResponse, CallError> {
-        plain!(self, call, request, close_ephemeral_resource, "CloseEphemeralResource")
+        call_provider!(self, call, request, close_ephemeral_resource, "CloseEphemeralResource")
     }
 
     async fn lock_state(&self, call: &Call, request: LockStateRequest) -> Result<LockStateResponse, CallError> {
-        plain!(self, call, request, lock_state, "LockState")
+        call_provider!(self, call, request, lock_state, "LockState")
     }
 
     async fn unlock_state(&self, call: &Call, request: UnlockStateRequest) -> Result<UnlockStateResponse, CallError> {
-        plain!(self, call, request, unlock_state, "UnlockState")
+        call_provider!(self, call, request, unlock_state, "UnlockState")
     }
 
     async fn delete_state(&self, call: &Call, request: DeleteStateRequest) -> Result<DeleteStateResponse, CallError> {
-        plain!(self, call, request, delete_state, "DeleteState")
+        call_provider!(self, call, request, delete_state, "DeleteState")
     }
 
     async fn get_states(&self, call: &Call, request: GetStatesRequest) -> Result<GetStatesResponse, CallError> {
         let request = host::get_states(&request);
-        Ok(self.ask(call, "GetStates", self.transport.get_states(request)).await?.into())
+        Ok(self.await_response(call, "GetStates", self.transport.get_states(request)).await?.into())
     }
 
     async fn call_function(
@@ -272,12 +275,12 @@ impl Provider for ForeignProvider {
         call: &Call,
         request: CallFunctionRequest,
     ) -> Result<CallFunctionResponse, CallError> {
-        let loaded = self.loaded(call).await?;
+        let loaded = self.load_schema(call).await?;
         let signature = loaded.catalog.functions().get(&request.name).ok_or_else(|| CallError::Internal {
             message: format!("{} has no function {:?}", self.name, request.name),
         })?;
         let request = host::call_function(request, signature)?;
-        Ok(self.ask(call, "CallFunction", self.transport.call_function(request)).await?.into())
+        Ok(self.await_response(call, "CallFunction", self.transport.call_function(request)).await?.into())
     }
 
     async fn list_resource(
@@ -287,11 +290,11 @@ impl Provider for ForeignProvider {
     ) -> Result<ListResourceResponse, CallError> {
         let types = self.types(call, ComponentKind::ListResource, &request.type_name).await?;
         let request = host::list_resource(request, &types)?;
-        let events = self.ask(call, "ListResource", self.transport.list_resource(request)).await?;
+        let events = self.await_response(call, "ListResource", self.transport.list_resource(request)).await?;
         let events = events.map(|event| match event {
             Ok(event) => host::list_resource_event(event),
             Err(status) => {
-                let diagnostics = broken_off("List", &status);
+                let diagnostics = stream_error("List", &status);
                 ListResourceEvent { diagnostics, ..ListResourceEvent::default() }
             }
         });
@@ -305,18 +308,18 @@ impl Provider for ForeignProvider {
     ) -> Result<InvokeActionResponse, CallError> {
         let types = self.types(call, ComponentKind::Action, &request.type_name).await?;
         let request = host::invoke_action(request, &types)?;
-        let events = self.ask(call, "InvokeAction", self.transport.invoke_action(request)).await?;
+        let events = self.await_response(call, "InvokeAction", self.transport.invoke_action(request)).await?;
         let events = events.filter_map(|event| {
             std::future::ready(match event {
                 Ok(event) => host::invoke_action_event(event),
-                Err(status) => Some(InvokeActionEvent::Completed(broken_off("Action", &status))),
+                Err(status) => Some(InvokeActionEvent::Completed(stream_error("Action", &status))),
             })
         });
         let unfinished = Diagnostic::error(
             "Action ended without a result",
             "The provider closed the event stream without reporting whether the action succeeded.",
         );
-        Ok(InvokeActionResponse { events: up_to_completion(events, unfinished) })
+        Ok(InvokeActionResponse { events: until_completed(events, unfinished) })
     }
 
     async fn read_state_bytes(
@@ -325,10 +328,10 @@ impl Provider for ForeignProvider {
         request: ReadStateBytesRequest,
     ) -> Result<ReadStateBytesResponse, CallError> {
         let request = host::read_state_bytes(request);
-        let chunks = self.ask(call, "ReadStateBytes", self.transport.read_state_bytes(request)).await?;
+        let chunks = self.await_response(call, "ReadStateBytes", self.transport.read_state_bytes(request)).await?;
         let chunks = chunks.map(|chunk| match chunk {
             Ok(chunk) => host::read_state_chunk(chunk),
-            Err(status) => Err(broken_off("State", &status)),
+            Err(status) => Err(stream_error("State", &status)),
         });
         Ok(ReadStateBytesResponse { chunks: chunks.boxed() })
     }
@@ -339,12 +342,12 @@ impl Provider for ForeignProvider {
         request: WriteStateBytesRequest,
     ) -> Result<WriteStateBytesResponse, CallError> {
         let chunks = host::write_state_chunks(request);
-        Ok(self.ask(call, "WriteStateBytes", self.transport.write_state_bytes(chunks)).await?.into())
+        Ok(self.await_response(call, "WriteStateBytes", self.transport.write_state_bytes(chunks)).await?.into())
     }
 }
 
 /// The diagnostic for a stream that ends with an error status.
-fn broken_off(what: &str, status: &Status) -> Diagnostics {
+fn stream_error(what: &str, status: &Status) -> Diagnostics {
     let detail =
         format!("The connection to the provider closed with gRPC status {:?}: {}", status.code(), status.message());
     Diagnostic::error(format!("{what} stream interrupted"), detail).into()

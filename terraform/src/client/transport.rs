@@ -9,8 +9,8 @@ use crate::wire5;
 
 /// A protocol 5 or 6 connection. Concurrent calls share it by cloning the client.
 pub(crate) enum Transport {
-    Five(Client5<Channel>),
-    Six(Client6<Channel>),
+    V5(Client5<Channel>),
+    V6(Client6<Channel>),
 }
 
 /// Defines RPCs that have the same messages in both protocols, given their names in 6 and 5.
@@ -20,8 +20,8 @@ macro_rules! shared {
             $(
                 pub(super) async fn $six(&self, request: pb::$six::Request) -> Result<pb::$six::Response, Status> {
                     let answer = match self {
-                        Self::Six(client) => client.clone().$six(request).await,
-                        Self::Five(client) => client.clone().$five(request).await,
+                        Self::V6(client) => client.clone().$six(request).await,
+                        Self::V5(client) => client.clone().$five(request).await,
                     };
                     Ok(answer?.into_inner())
                 }
@@ -60,7 +60,7 @@ macro_rules! only_in_6 {
         impl Transport {
             $(
                 pub(super) async fn $six(&self, request: pb::$six::Request) -> Result<pb::$six::Response, Status> {
-                    Ok(self.six(stringify!($six))?.$six(request).await?.into_inner())
+                    Ok(self.v6_client(stringify!($six))?.$six(request).await?.into_inner())
                 }
             )*
         }
@@ -80,31 +80,31 @@ impl Transport {
     /// Creates a client without a message size limit: states can be large, and the user chose the provider.
     pub(super) fn new(protocol: u32, channel: Channel) -> Self {
         if protocol == 5 {
-            Self::Five(Client5::new(channel).max_decoding_message_size(usize::MAX))
+            Self::V5(Client5::new(channel).max_decoding_message_size(usize::MAX))
         } else {
-            Self::Six(Client6::new(channel).max_decoding_message_size(usize::MAX))
+            Self::V6(Client6::new(channel).max_decoding_message_size(usize::MAX))
         }
     }
 
     pub(super) fn protocol(&self) -> u32 {
         match self {
-            Self::Five(_) => 5,
-            Self::Six(_) => 6,
+            Self::V5(_) => 5,
+            Self::V6(_) => 6,
         }
     }
 
-    fn six(&self, procedure: &str) -> Result<Client6<Channel>, Status> {
+    fn v6_client(&self, procedure: &str) -> Result<Client6<Channel>, Status> {
         match self {
-            Self::Six(client) => Ok(client.clone()),
-            Self::Five(_) => Err(Status::unimplemented(format!("protocol 5 does not support {procedure}"))),
+            Self::V6(client) => Ok(client.clone()),
+            Self::V5(_) => Err(Status::unimplemented(format!("protocol 5 does not support {procedure}"))),
         }
     }
 
     pub(super) async fn get_metadata(&self) -> Result<pb::get_metadata::Response, Status> {
         let request = pb::get_metadata::Request {};
         Ok(match self {
-            Self::Six(client) => client.clone().get_metadata(request).await?.into_inner(),
-            Self::Five(client) => wire5::widened_metadata(client.clone().get_metadata(request).await?.into_inner()),
+            Self::V6(client) => client.clone().get_metadata(request).await?.into_inner(),
+            Self::V5(client) => wire5::widen_metadata(client.clone().get_metadata(request).await?.into_inner()),
         })
     }
 
@@ -113,8 +113,8 @@ impl Transport {
         request: pb::validate_provider_config::Request,
     ) -> Result<pb::validate_provider_config::Response, Status> {
         Ok(match self {
-            Self::Six(client) => client.clone().validate_provider_config(request).await?.into_inner(),
-            Self::Five(client) => {
+            Self::V6(client) => client.clone().validate_provider_config(request).await?.into_inner(),
+            Self::V5(client) => {
                 // Ignore the prepared configuration, as Terraform has since 0.13.
                 let pb5::prepare_provider_config::Response { diagnostics, .. } =
                     client.clone().prepare_provider_config(request).await?.into_inner();
@@ -128,8 +128,8 @@ impl Transport {
         request: pb::list_resource::Request,
     ) -> Result<Streaming<pb::list_resource::Event>, Status> {
         let answer = match self {
-            Self::Six(client) => client.clone().list_resource(request).await,
-            Self::Five(client) => client.clone().list_resource(request).await,
+            Self::V6(client) => client.clone().list_resource(request).await,
+            Self::V5(client) => client.clone().list_resource(request).await,
         };
         Ok(answer?.into_inner())
     }
@@ -139,8 +139,8 @@ impl Transport {
         request: pb::invoke_action::Request,
     ) -> Result<Streaming<pb::invoke_action::Event>, Status> {
         let answer = match self {
-            Self::Six(client) => client.clone().invoke_action(request).await,
-            Self::Five(client) => client.clone().invoke_action(request).await,
+            Self::V6(client) => client.clone().invoke_action(request).await,
+            Self::V5(client) => client.clone().invoke_action(request).await,
         };
         Ok(answer?.into_inner())
     }
@@ -149,13 +149,13 @@ impl Transport {
         &self,
         request: pb::read_state_bytes::Request,
     ) -> Result<Streaming<pb::read_state_bytes::ResponseChunk>, Status> {
-        Ok(self.six("read_state_bytes")?.read_state_bytes(request).await?.into_inner())
+        Ok(self.v6_client("read_state_bytes")?.read_state_bytes(request).await?.into_inner())
     }
 
     pub(super) async fn write_state_bytes(
         &self,
         chunks: impl futures::Stream<Item = pb::write_state_bytes::RequestChunk> + Send + 'static,
     ) -> Result<pb::write_state_bytes::Response, Status> {
-        Ok(self.six("write_state_bytes")?.write_state_bytes(chunks).await?.into_inner())
+        Ok(self.v6_client("write_state_bytes")?.write_state_bytes(chunks).await?.into_inner())
     }
 }

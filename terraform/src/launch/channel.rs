@@ -42,7 +42,7 @@ pub(super) async fn connect(address: Address, tls: Option<Arc<ClientConfig>>) ->
         let (address, tls) = (address.clone(), tls.clone());
         async move { open(&address, tls).await.map(TokioIo::new) }
     });
-    endpoint.connect_with_connector(connector).await.map_err(|error| causes(&error))
+    endpoint.connect_with_connector(connector).await.map_err(|error| format_error_chain(&error))
 }
 
 async fn open(address: &Address, tls: Option<Arc<ClientConfig>>) -> io::Result<Box<dyn Stream>> {
@@ -67,7 +67,7 @@ async fn open(address: &Address, tls: Option<Arc<ClientConfig>>) -> io::Result<B
 }
 
 /// Formats the full source chain, because the outermost error has no detail.
-fn causes(error: &dyn std::error::Error) -> String {
+fn format_error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(inner) = cause {

@@ -12,10 +12,10 @@ use super::Address;
 const CORE_PROTOCOL_VERSION: &str = "1";
 
 /// go-plugin treats a shorter certificate field as absent.
-const SHORTEST_CERTIFICATE: usize = 50;
+const MIN_CERTIFICATE_LEN: usize = 50;
 
 /// The maximum length of an invalid line in error messages.
-const SHOWN_CHARACTERS: usize = 200;
+const MAX_QUOTED_CHARS: usize = 200;
 
 /// A parsed handshake line.
 #[derive(Debug, PartialEq, Eq)]
@@ -33,7 +33,7 @@ impl Handshake {
     pub(super) fn parse(line: &str) -> Result<Self, String> {
         let fields: Vec<&str> = line.trim().split('|').collect();
         let &[core, protocol, network, address, ref rest @ ..] = fields.as_slice() else {
-            return Err(format!("expected a handshake line, found {:?}", shown(line)));
+            return Err(format!("expected a handshake line, found {:?}", quote_truncated(line)));
         };
         if core != CORE_PROTOCOL_VERSION {
             return Err(format!("unsupported handshake version {core:?}, expected {CORE_PROTOCOL_VERSION}"));
@@ -46,31 +46,31 @@ impl Handshake {
             ));
         }
         Ok(Self {
-            protocol: protocol_version(protocol)?,
-            address: Self::address(network, address)?,
-            certificate: rest.get(1).copied().map(certificate).transpose()?.flatten(),
+            protocol: parse_protocol_version(protocol)?,
+            address: Self::parse_address(network, address)?,
+            certificate: rest.get(1).copied().map(parse_certificate).transpose()?.flatten(),
         })
     }
 
-    fn address(network: &str, address: &str) -> Result<Address, String> {
+    fn parse_address(network: &str, address: &str) -> Result<Address, String> {
         match network {
             "unix" => Ok(Address::Unix(PathBuf::from(address))),
             "tcp" => Ok(Address::Tcp(address.to_owned())),
-            _ => Err(format!("unsupported network type {:?}", shown(network))),
+            _ => Err(format!("unsupported network type {:?}", quote_truncated(network))),
         }
     }
 }
 
 /// Parses a supported provider protocol version.
-pub(super) fn protocol_version(version: &str) -> Result<u32, String> {
+pub(super) fn parse_protocol_version(version: &str) -> Result<u32, String> {
     match version.parse() {
         Ok(version @ (5 | 6)) => Ok(version),
-        _ => Err(format!("unsupported provider protocol version {:?}, expected 5 or 6", shown(version))),
+        _ => Err(format!("unsupported provider protocol version {:?}, expected 5 or 6", quote_truncated(version))),
     }
 }
 
-fn certificate(text: &str) -> Result<Option<CertificateDer<'static>>, String> {
-    if text.len() <= SHORTEST_CERTIFICATE {
+fn parse_certificate(text: &str) -> Result<Option<CertificateDer<'static>>, String> {
+    if text.len() <= MIN_CERTIFICATE_LEN {
         return Ok(None);
     }
     match STANDARD_NO_PAD.decode(text.trim_end_matches('=')) {
@@ -79,8 +79,8 @@ fn certificate(text: &str) -> Result<Option<CertificateDer<'static>>, String> {
     }
 }
 
-fn shown(text: &str) -> String {
-    text.trim_end().chars().take(SHOWN_CHARACTERS).collect()
+fn quote_truncated(text: &str) -> String {
+    text.trim_end().chars().take(MAX_QUOTED_CHARS).collect()
 }
 
 #[cfg(test)]

@@ -33,6 +33,10 @@ use output::Output;
 pub(crate) use process::Process;
 pub use reattach::{Reattach, ReattachError, parse_reattach};
 
+// Released names.
+#[doc(hidden)]
+pub use self::SpawnedProcess as Started;
+
 /// Validates a handshake line. Exposed for fuzzing.
 #[doc(hidden)]
 pub fn check_handshake(line: &str) -> Result<(), String> {
@@ -43,7 +47,8 @@ pub fn check_handshake(line: &str) -> Result<(), String> {
 pub const DEFAULT_START_LIMIT: Duration = Duration::from_secs(60);
 
 /// The retry delays for an executable that is still open for writing.
-const BUSY_WAITS: [Duration; 3] = [Duration::from_millis(50), Duration::from_millis(100), Duration::from_millis(200)];
+const BUSY_RETRY_DELAYS: [Duration; 3] =
+    [Duration::from_millis(50), Duration::from_millis(100), Duration::from_millis(200)];
 
 /// The supported protocol versions.
 const PROTOCOL_VERSIONS: &str = "5,6";
@@ -51,11 +56,11 @@ const PROTOCOL_VERSIONS: &str = "5,6";
 /// Spawns processes and ensures that they are cleaned up.
 pub trait Spawner: Send + Sync {
     /// Starts the command, whose output is piped.
-    fn spawn(&self, command: Command) -> BoxFuture<'static, io::Result<Started>>;
+    fn spawn(&self, command: Command) -> BoxFuture<'static, io::Result<SpawnedProcess>>;
 }
 
 /// A process that was started.
-pub struct Started {
+pub struct SpawnedProcess {
     /// The process.
     pub child: Child,
     /// A guard that terminates the process's descendants on drop.
@@ -67,10 +72,10 @@ pub struct Started {
 pub struct PlainSpawner;
 
 impl Spawner for PlainSpawner {
-    fn spawn(&self, command: Command) -> BoxFuture<'static, io::Result<Started>> {
+    fn spawn(&self, command: Command) -> BoxFuture<'static, io::Result<SpawnedProcess>> {
         let mut command = tokio::process::Command::from(command);
         command.kill_on_drop(true);
-        Box::pin(async move { Ok(Started { child: command.spawn()?, group: Box::new(()) }) })
+        Box::pin(async move { Ok(SpawnedProcess { child: command.spawn()?, group: Box::new(()) }) })
     }
 }
 
@@ -190,19 +195,19 @@ pub enum LaunchError {
 /// # Errors
 /// The program fails to start, exits early, times out or is not a compatible plugin.
 pub async fn launch(options: LaunchOptions) -> Result<ForeignProvider, LaunchError> {
-    let Connected { protocol, channel, process } = connect(&options).await?;
+    let PluginConnection { protocol, channel, process } = connect(&options).await?;
     Ok(ForeignProvider::new(options.name, protocol, channel, Some(process), options.stop_grace))
 }
 
 /// A provider that was started, and the connection to it.
-pub(crate) struct Connected {
+pub(crate) struct PluginConnection {
     pub(crate) protocol: u32,
     pub(crate) channel: Channel,
     pub(crate) process: Process,
 }
 
 /// Starts a provider and connects to it without sending any requests.
-pub(crate) async fn connect(options: &LaunchOptions) -> Result<Connected, LaunchError> {
+pub(crate) async fn connect(options: &LaunchOptions) -> Result<PluginConnection, LaunchError> {
     let certificate = tls::ClientCertificate::new().map_err(|reason| LaunchError::NotConnected {
         name: options.name.clone(),
         reason: format!("failed to generate a client certificate: {reason}"),
@@ -210,18 +215,19 @@ pub(crate) async fn connect(options: &LaunchOptions) -> Result<Connected, Launch
     })?;
     let mut started = start(options, &certificate.pem).await?;
     let output = Arc::new(Output::new(options.name.clone(), Arc::clone(&options.log)));
-    output.follow_errors(started.child.stderr.take());
-    let handshake = handshake(options, &mut started, &output).await?;
+    output.follow_stderr(started.child.stderr.take());
+    let handshake = read_handshake(options, &mut started, &output).await?;
 
     let not_connected =
-        |reason: String| LaunchError::NotConnected { name: options.name.clone(), reason, said: output.last_words() };
-    let tls = handshake.certificate.map(|server| certificate.trusting(server)).transpose().map_err(not_connected)?;
+        |reason: String| LaunchError::NotConnected { name: options.name.clone(), reason, said: output.recent_output() };
+    let tls =
+        handshake.certificate.map(|server| certificate.client_config(server)).transpose().map_err(not_connected)?;
     let channel = channel::connect(handshake.address, tls).await.map_err(not_connected)?;
     if options.listener == Listener::Us {
         output.follow_stdio(channel.clone());
     }
     let process = Process::new(started, output, channel.clone());
-    Ok(Connected { protocol: handshake.protocol, channel, process })
+    Ok(PluginConnection { protocol: handshake.protocol, channel, process })
 }
 
 /// Connects to a running provider, which is never terminated.
@@ -235,23 +241,23 @@ pub async fn attach(name: &str, reattach: &Reattach) -> Result<ForeignProvider, 
     Ok(ForeignProvider::new(name.to_owned(), reattach.protocol, channel, None, DEFAULT_STOP_GRACE))
 }
 
-async fn start(options: &LaunchOptions, client_certificate: &str) -> Result<Started, LaunchError> {
-    (|| options.spawner.spawn(command(options, client_certificate)))
-        .retry(BUSY_WAITS.into_iter())
+async fn start(options: &LaunchOptions, client_certificate: &str) -> Result<SpawnedProcess, LaunchError> {
+    (|| options.spawner.spawn(build_command(options, client_certificate)))
+        .retry(BUSY_RETRY_DELAYS.into_iter())
         // Between its fork and exec, another process can hold a copy of the descriptor that wrote the executable.
         .when(|error| error.kind() == io::ErrorKind::ExecutableFileBusy)
         .await
-        .map_err(|error| not_started(options, error))
+        .map_err(|error| spawn_error(options, error))
 }
 
-fn not_started(options: &LaunchOptions, reason: io::Error) -> LaunchError {
+fn spawn_error(options: &LaunchOptions, reason: io::Error) -> LaunchError {
     LaunchError::NotStarted { name: options.name.clone(), program: options.program.clone(), reason }
 }
 
-fn command(options: &LaunchOptions, client_certificate: &str) -> Command {
+fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
     let is_set = |name: &str| std::env::var_os(name).is_some_and(|level| !level.is_empty());
     let (told, standard_error) = match options.listener {
-        Listener::Us => (verbosity::variables(&options.program, &*options.log, is_set), Stdio::piped()),
+        Listener::Us => (verbosity::log_variables(&options.program, &*options.log, is_set), Stdio::piped()),
         Listener::Host => (Vec::new(), Stdio::inherit()),
     };
     let mut command = Command::new(&options.program);
@@ -278,36 +284,36 @@ fn command(options: &LaunchOptions, client_certificate: &str) -> Command {
 }
 
 /// Waits for the handshake line.
-async fn handshake(
+async fn read_handshake(
     options: &LaunchOptions,
-    started: &mut Started,
+    started: &mut SpawnedProcess,
     output: &Arc<Output>,
 ) -> Result<Handshake, LaunchError> {
     let Some(stdout) = started.child.stdout.take() else {
-        return Err(not_started(options, io::Error::other("stdout is not piped")));
+        return Err(spawn_error(options, io::Error::other("stdout is not piped")));
     };
-    let line = match tokio::time::timeout(options.start_limit, output.first_line(stdout)).await {
+    let line = match tokio::time::timeout(options.start_limit, output.read_first_line(stdout)).await {
         Ok(Some(line)) => line,
         Ok(None) => {
             let status = tokio::time::timeout(Duration::from_secs(1), started.child.wait()).await;
-            let status = status.map_or_else(|_| "stdout was closed".to_owned(), process::describe);
-            output.settle().await;
+            let status = status.map_or_else(|_| "stdout was closed".to_owned(), process::format_exit_status);
+            output.drain().await;
             return Err(LaunchError::Ended {
                 name: options.name.clone(),
-                end: format!("{status}{}", output.last_words()),
+                end: format!("{status}{}", output.recent_output()),
             });
         }
         Err(_) => {
             return Err(LaunchError::Silent {
                 name: options.name.clone(),
                 limit: options.start_limit,
-                said: output.last_words(),
+                said: output.recent_output(),
             });
         }
     };
     Handshake::parse(&line).map_err(|reason| LaunchError::NoPlugin {
         name: options.name.clone(),
         reason,
-        said: output.last_words(),
+        said: output.recent_output(),
     })
 }

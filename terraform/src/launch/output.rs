@@ -16,29 +16,29 @@ use tonic::transport::Channel;
 use crate::proto::plugin::grpc_stdio_client::GrpcStdioClient;
 
 /// The number of recent lines to store, which is about one goroutine's panic trace.
-const KEPT_LINES: usize = 60;
+const MAX_RECENT_LINES: usize = 60;
 
 /// Longer lines are split. The log redacts each piece separately, so the limit must exceed any ordinary line.
-const LONGEST_LINE: usize = 1 << 20;
+const MAX_LINE_LEN: usize = 1 << 20;
 
 /// Longer lines are omitted from errors. Truncating one before it is redacted could expose the start of a secret.
-const LONGEST_KEPT_LINE: usize = 16 << 10;
+const MAX_RECENT_LINE_LEN: usize = 16 << 10;
 
 /// How long an error waits for the output of a provider that has exited. The wait ends as soon as the pipes close, but a
 /// detached descendant can hold them open indefinitely.
-const SETTLE_LIMIT: Duration = Duration::from_secs(5);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A provider's output.
 pub(crate) struct Output {
     name: String,
     log: Arc<dyn LogSink>,
-    kept: Mutex<Kept>,
+    kept: Mutex<RecentOutput>,
     /// The tasks that read the pipes and the stdio stream.
     readers: TaskTracker,
 }
 
 #[derive(Default)]
-struct Kept {
+struct RecentOutput {
     lines: VecDeque<String>,
     /// After a panic starts, only its trace is stored.
     panicked: bool,
@@ -50,14 +50,14 @@ impl Output {
     }
 
     /// Reads standard error to its end.
-    pub(super) fn follow_errors(self: &Arc<Self>, stderr: Option<ChildStderr>) {
+    pub(super) fn follow_stderr(self: &Arc<Self>, stderr: Option<ChildStderr>) {
         if let Some(stderr) = stderr {
             self.follow(BufReader::new(stderr));
         }
     }
 
     /// Returns the first line of stdout, if any. The rest is drained so that the provider never blocks on a full pipe.
-    pub(super) async fn first_line(self: &Arc<Self>, stdout: ChildStdout) -> Option<String> {
+    pub(super) async fn read_first_line(self: &Arc<Self>, stdout: ChildStdout) -> Option<String> {
         let mut stdout = BufReader::new(stdout);
         let line = next_line(&mut stdout).await?;
         self.follow(stdout);
@@ -68,7 +68,7 @@ impl Output {
         let output = Arc::clone(self);
         self.readers.spawn(async move {
             while let Some(line) = next_line(&mut pipe).await {
-                output.line(&line);
+                output.handle_line(&line);
             }
         });
     }
@@ -85,26 +85,26 @@ impl Output {
             while let Ok(Some(chunk)) = stream.message().await {
                 for part in chunk.data.split_inclusive(|byte| *byte == b'\n') {
                     line.extend_from_slice(part);
-                    if line.ends_with(b"\n") || line.len() > LONGEST_LINE {
-                        output.line(String::from_utf8_lossy(&line).trim_end());
+                    if line.ends_with(b"\n") || line.len() > MAX_LINE_LEN {
+                        output.handle_line(String::from_utf8_lossy(&line).trim_end());
                         line.clear();
                     }
                 }
             }
             if !line.is_empty() {
-                output.line(&String::from_utf8_lossy(&line));
+                output.handle_line(&String::from_utf8_lossy(&line));
             }
         });
     }
 
     /// Waits until all output has been read. Call this after the provider has exited.
-    pub(super) async fn settle(&self) {
+    pub(super) async fn drain(&self) {
         self.readers.close();
-        let _ = tokio::time::timeout(SETTLE_LIMIT, self.readers.wait()).await;
+        let _ = tokio::time::timeout(DRAIN_TIMEOUT, self.readers.wait()).await;
     }
 
     /// Formats the recent output as an error suffix, which is empty if there was none.
-    pub(crate) fn last_words(&self) -> String {
+    pub(crate) fn recent_output(&self) -> String {
         let kept = self.kept.lock();
         if kept.lines.is_empty() {
             return String::new();
@@ -113,40 +113,40 @@ impl Output {
         format!("\nRecent output:\n  {}", lines.join("\n  "))
     }
 
-    fn line(&self, line: &str) {
-        let level = level(line);
+    fn handle_line(&self, line: &str) {
+        let level = parse_level(line);
         // Fast path for providers that ignore the log level.
         if level.is_some_and(|level| level < LogLevel::Error && !self.log.enabled(level)) {
             return;
         }
-        if let Some((level, entry)) = level.zip(entry(line)) {
+        if let Some((level, entry)) = level.zip(parse_entry(line)) {
             // Only error entries help to explain an exit.
             if level == LogLevel::Error {
-                self.keep(&entry.message);
+                self.store_line(&entry.message);
             }
             let fields: Vec<(&str, &str)> =
                 entry.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
             self.log.log(level, &self.name, &entry.message, &fields);
             return;
         }
-        self.keep(line);
+        self.store_line(line);
         self.log.log(LogLevel::Debug, &self.name, line, &[]);
     }
 
-    fn keep(&self, line: &str) {
+    fn store_line(&self, line: &str) {
         let mut kept = self.kept.lock();
         if !kept.panicked && (line.starts_with("panic: ") || line.starts_with("fatal error: ")) {
             kept.panicked = true;
             kept.lines.clear();
         }
-        if kept.lines.len() == KEPT_LINES {
+        if kept.lines.len() == MAX_RECENT_LINES {
             // Store the start of a panic, but the end of other output.
             if kept.panicked {
                 return;
             }
             kept.lines.pop_front();
         }
-        let fits = line.len() <= LONGEST_KEPT_LINE;
+        let fits = line.len() <= MAX_RECENT_LINE_LEN;
         kept.lines.push_back(if fits { line.to_owned() } else { format!("(omitted a line of {} bytes)", line.len()) });
     }
 }
@@ -154,7 +154,7 @@ impl Output {
 async fn next_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<String> {
     let mut line = Vec::new();
     // Treat a read error as the end of the output.
-    let read = pipe.take(LONGEST_LINE as u64).read_until(b'\n', &mut line).await.ok()?;
+    let read = pipe.take(MAX_LINE_LEN as u64).read_until(b'\n', &mut line).await.ok()?;
     (read > 0).then(|| String::from_utf8_lossy(&line).trim_end().to_owned())
 }
 
@@ -165,14 +165,14 @@ struct Entry {
 }
 
 /// Parses only the level of an entry.
-fn level(line: &str) -> Option<LogLevel> {
+fn parse_level(line: &str) -> Option<LogLevel> {
     /// The level field of an entry.
     #[derive(Deserialize)]
-    struct Leveled<'line> {
+    struct LevelField<'line> {
         #[serde(rename = "@level")]
         level: &'line str,
     }
-    let leveled: Leveled<'_> = line.starts_with('{').then(|| serde_json::from_str(line).ok())??;
+    let leveled: LevelField<'_> = line.starts_with('{').then(|| serde_json::from_str(line).ok())??;
     match leveled.level {
         "trace" => Some(LogLevel::Trace),
         "debug" => Some(LogLevel::Debug),
@@ -183,7 +183,7 @@ fn level(line: &str) -> Option<LogLevel> {
     }
 }
 
-fn entry(line: &str) -> Option<Entry> {
+fn parse_entry(line: &str) -> Option<Entry> {
     let Value::Object(mut entry) = line.starts_with('{').then(|| serde_json::from_str(line).ok())?? else {
         return None;
     };
@@ -204,9 +204,9 @@ mod tests {
     use super::*;
 
     #[derive(Default)]
-    struct Seen(Mutex<Vec<String>>);
+    struct CapturedLog(Mutex<Vec<String>>);
 
-    impl LogSink for Seen {
+    impl LogSink for CapturedLog {
         fn enabled(&self, _: LogLevel) -> bool {
             true
         }
@@ -216,8 +216,8 @@ mod tests {
         }
     }
 
-    fn output() -> (Arc<Seen>, Output) {
-        let seen = Arc::new(Seen::default());
+    fn output() -> (Arc<CapturedLog>, Output) {
+        let seen = Arc::new(CapturedLog::default());
         (Arc::clone(&seen), Output::new("x".to_owned(), seen))
     }
 
@@ -230,24 +230,24 @@ mod tests {
             tokio::time::sleep(Duration::from_millis(400)).await;
             tokio::io::AsyncWriteExt::write_all(&mut provider, b"panic: late").await.unwrap();
         });
-        output.settle().await;
-        assert_eq!(output.last_words(), "\nRecent output:\n  panic: late");
+        output.drain().await;
+        assert_eq!(output.recent_output(), "\nRecent output:\n  panic: late");
     }
 
     #[test]
     fn forwards_log_level_and_fields() {
         let (seen, output) = output();
-        output.line(r#"{"@level":"warn","@message":"slow","@module":"sdk","@timestamp":"2026","n":1}"#);
+        output.handle_line(r#"{"@level":"warn","@message":"slow","@module":"sdk","@timestamp":"2026","n":1}"#);
         assert_eq!(*seen.0.lock(), [r#"Warn x slow [("@module", "sdk"), ("n", "1")]"#]);
-        assert_eq!(output.last_words(), "");
+        assert_eq!(output.recent_output(), "");
     }
 
     #[test]
     fn skips_disabled_levels_and_stores_errors() {
         /// A sink that panics on entries below the warning level.
-        struct Warnings;
+        struct WarnLevelSink;
 
-        impl LogSink for Warnings {
+        impl LogSink for WarnLevelSink {
             fn enabled(&self, level: LogLevel) -> bool {
                 level >= LogLevel::Warn
             }
@@ -257,25 +257,26 @@ mod tests {
             }
         }
 
-        let output = Output::new("x".to_owned(), Arc::new(Warnings));
+        let output = Output::new("x".to_owned(), Arc::new(WarnLevelSink));
         for level in ["trace", "debug", "info", "warn", "error"] {
-            output.line(&format!(r#"{{"@caller":"a.go:1","@level":"{level}","@message":"of {level}","n":{{}}}}"#));
+            output
+                .handle_line(&format!(r#"{{"@caller":"a.go:1","@level":"{level}","@message":"of {level}","n":{{}}}}"#));
         }
-        assert_eq!(output.last_words(), "\nRecent output:\n  of error");
+        assert_eq!(output.recent_output(), "\nRecent output:\n  of error");
     }
 
     #[test]
     fn stores_output_tail_or_panic_head() {
         let (_, output) = output();
         for number in 0..100 {
-            output.line(&format!("line {number}"));
+            output.handle_line(&format!("line {number}"));
         }
-        assert!(output.last_words().starts_with("\nRecent output:\n  line 40\n"), "{}", output.last_words());
-        output.line("panic: nil map");
+        assert!(output.recent_output().starts_with("\nRecent output:\n  line 40\n"), "{}", output.recent_output());
+        output.handle_line("panic: nil map");
         for number in 0..100 {
-            output.line(&format!("frame {number}"));
+            output.handle_line(&format!("frame {number}"));
         }
-        let words = output.last_words();
+        let words = output.recent_output();
         assert!(words.starts_with("\nRecent output:\n  panic: nil map\n  frame 0\n"), "{words}");
         assert!(words.ends_with("frame 58"), "{words}");
     }

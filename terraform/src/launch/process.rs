@@ -8,12 +8,12 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tonic::transport::Channel;
 
-use super::Started;
+use super::SpawnedProcess;
 use super::output::Output;
 use crate::proto::plugin::{Empty, grpc_controller_client::GrpcControllerClient};
 
 /// The shutdown grace period, which matches go-plugin's.
-const END_GRACE: Duration = Duration::from_secs(2);
+const SHUTDOWN_GRACE: Duration = Duration::from_secs(2);
 
 /// How long a shutdown waits for the provider's last log lines.
 const LOG_GRACE: Duration = Duration::from_millis(200);
@@ -28,13 +28,13 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    pub(super) fn new(started: Started, output: Arc<Output>, channel: Channel) -> Self {
+    pub(super) fn new(started: SpawnedProcess, output: Arc<Output>, channel: Channel) -> Self {
         let id = started.child.id().unwrap_or_default();
         let (end, ended) = watch::channel(None);
         let kill = Arc::new(Notify::new());
         let killed = Arc::clone(&kill);
         tokio::spawn(async move {
-            let Started { mut child, group } = started;
+            let SpawnedProcess { mut child, group } = started;
             let status = tokio::select! {
                 status = child.wait() => status,
                 () = killed.notified() => {
@@ -44,7 +44,7 @@ impl Process {
                     child.wait().await
                 }
             };
-            end.send_replace(Some(describe(status)));
+            end.send_replace(Some(format_exit_status(status)));
         });
         Self { id, channel, output, ended, kill }
     }
@@ -55,16 +55,16 @@ impl Process {
     }
 
     /// Returns the exit status and recent output if the process exits within `wait`.
-    pub(crate) async fn ended_within(&self, wait: Duration) -> Option<String> {
+    pub(crate) async fn wait_for_exit_report(&self, wait: Duration) -> Option<String> {
         self.exits_within(wait).await;
-        self.end_so_far().await
+        self.exit_report().await
     }
 
     /// Returns the exit status and recent output if the process has exited.
-    pub(crate) async fn end_so_far(&self) -> Option<String> {
+    pub(crate) async fn exit_report(&self) -> Option<String> {
         let end = self.ended.borrow().clone()?;
-        self.output.settle().await;
-        Some(format!("{end}{}", self.output.last_words()))
+        self.output.drain().await;
+        Some(format!("{end}{}", self.output.recent_output()))
     }
 
     async fn exits_within(&self, wait: Duration) -> bool {
@@ -72,15 +72,15 @@ impl Process {
     }
 
     /// Requests shutdown and kills the process after the grace period.
-    pub(crate) async fn end(&self) {
+    pub(crate) async fn shutdown(&self) {
         let mut controller = GrpcControllerClient::new(self.channel.clone());
         // Only the exit matters, not the response.
-        let _ = tokio::time::timeout(END_GRACE, controller.shutdown(Empty {})).await;
-        if !self.exits_within(END_GRACE).await {
+        let _ = tokio::time::timeout(SHUTDOWN_GRACE, controller.shutdown(Empty {})).await;
+        if !self.exits_within(SHUTDOWN_GRACE).await {
             self.kill.notify_one();
-            self.exits_within(END_GRACE).await;
+            self.exits_within(SHUTDOWN_GRACE).await;
         }
-        let _ = tokio::time::timeout(LOG_GRACE, self.output.settle()).await;
+        let _ = tokio::time::timeout(LOG_GRACE, self.output.drain()).await;
     }
 }
 
@@ -91,7 +91,7 @@ impl Drop for Process {
 }
 
 /// Formats an exit status.
-pub(super) fn describe(status: io::Result<ExitStatus>) -> String {
+pub(super) fn format_exit_status(status: io::Result<ExitStatus>) -> String {
     match status {
         Ok(status) => status.to_string(),
         Err(error) => format!("failed to get the exit status: {error}"),

@@ -7,7 +7,7 @@ use serde_json::Value;
 use thiserror::Error;
 
 use super::channel::Address;
-use super::handshake::protocol_version;
+use super::handshake::parse_protocol_version;
 
 /// The connection details of a running provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,13 +32,14 @@ pub fn parse_reattach(text: &str) -> Result<BTreeMap<String, Reattach>, Reattach
     let entries: BTreeMap<String, Value> =
         serde_json::from_str(text).map_err(|error| ReattachError { message: format!("invalid JSON: {error}") })?;
     let entries = entries.into_iter().map(|(source, entry)| {
-        let reattach = reattach(&entry).map_err(|reason| ReattachError { message: format!("{source:?}: {reason}") })?;
+        let reattach =
+            parse_entry(&entry).map_err(|reason| ReattachError { message: format!("{source:?}: {reason}") })?;
         Ok((source, reattach))
     });
     entries.collect()
 }
 
-fn reattach(entry: &Value) -> Result<Reattach, String> {
+fn parse_entry(entry: &Value) -> Result<Reattach, String> {
     let text = |value: &Value, name: &str| value[name].as_str().map(str::to_owned).unwrap_or_default();
     let kind = text(entry, "Protocol");
     if kind != "grpc" {
@@ -47,7 +48,7 @@ fn reattach(entry: &Value) -> Result<Reattach, String> {
     // Early Go SDKs omit the version. Terraform assumes protocol 5.
     let protocol = match entry["ProtocolVersion"].as_u64().unwrap_or(0) {
         0 => 5,
-        version => protocol_version(&version.to_string())?,
+        version => parse_protocol_version(&version.to_string())?,
     };
     let address = &entry["Addr"];
     let place = text(address, "String");

@@ -6,7 +6,7 @@ use rcgen::{BasicConstraints, ExtendedKeyUsagePurpose, IsCa};
 use rustls::ClientConfig;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
-use crate::tls::{Exactly, throw_away_certificate};
+use crate::tls::{PinnedVerifier, generate_certificate};
 
 /// The certificate presented to a plugin.
 pub(super) struct ClientCertificate {
@@ -19,7 +19,7 @@ pub(super) struct ClientCertificate {
 impl ClientCertificate {
     /// Generates a self-signed CA certificate, because Go verifies it against its trusted roots.
     pub(super) fn new() -> Result<Self, rcgen::Error> {
-        let (certificate, key) = throw_away_certificate(|params| {
+        let (certificate, key) = generate_certificate(|params| {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
             params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth, ExtendedKeyUsagePurpose::ServerAuth];
         })?;
@@ -27,9 +27,9 @@ impl ClientCertificate {
     }
 
     /// A client configuration that presents this certificate and only trusts `server`.
-    pub(super) fn trusting(&self, server: CertificateDer<'static>) -> Result<Arc<ClientConfig>, String> {
+    pub(super) fn client_config(&self, server: CertificateDer<'static>) -> Result<Arc<ClientConfig>, String> {
         let crypto = denobridge_tls::provider();
-        let verifier = Exactly::new(server, Arc::clone(&crypto));
+        let verifier = PinnedVerifier::new(server, Arc::clone(&crypto));
         let key = PrivatePkcs8KeyDer::from(self.key.clone());
         let mut config = ClientConfig::builder_with_provider(crypto)
             .with_safe_default_protocol_versions()

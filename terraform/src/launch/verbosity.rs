@@ -11,32 +11,32 @@ use denobridge_core::call::{LogLevel, LogSink};
 use crate::log_variable;
 
 /// The log level of provider SDKs. Subsystem variables override it.
-const OF_SDKS: &str = "TF_LOG_SDK";
+const SDK_LOG_VAR: &str = "TF_LOG_SDK";
 
 /// The prefix of every provider executable.
 const PROGRAM_PREFIX: &str = "terraform-provider-";
 
 /// Returns the variables that limit a provider to the level of `log`. Variables that the user has set are not
 /// overridden.
-pub(super) fn variables(
+pub(super) fn log_variables(
     program: &Path,
     log: &dyn LogSink,
     is_set: impl Fn(&str) -> bool,
 ) -> Vec<(OsString, &'static str)> {
-    let level = least(log);
-    let names = [Some(OF_SDKS.to_owned()), name_of(program).map(log_variable::of_provider)];
+    let level = min_level(log);
+    let names = [Some(SDK_LOG_VAR.to_owned()), provider_name(program).map(log_variable::for_provider)];
     names.into_iter().flatten().filter(|name| !is_set(name)).map(|name| (name.into(), level)).collect()
 }
 
 /// The lowest enabled level. Errors are always enabled, because they explain crashes.
-fn least(log: &dyn LogSink) -> &'static str {
+fn min_level(log: &dyn LogSink) -> &'static str {
     use LogLevel::{Debug, Info, Trace, Warn};
     let levels = [(Trace, "TRACE"), (Debug, "DEBUG"), (Info, "INFO"), (Warn, "WARN")];
     levels.into_iter().find(|(level, _)| log.enabled(*level)).map_or("ERROR", |(_, name)| name)
 }
 
 /// The provider name: `my-cloud` for `terraform-provider-my-cloud_v1.2.3_x5`.
-fn name_of(program: &Path) -> Option<&str> {
+fn provider_name(program: &Path) -> Option<&str> {
     let name = program.file_name()?.to_str()?.strip_prefix(PROGRAM_PREFIX)?;
     name.split(['_', '.']).next().filter(|name| !name.is_empty())
 }
@@ -45,9 +45,9 @@ fn name_of(program: &Path) -> Option<&str> {
 mod tests {
     use super::*;
 
-    struct From(Option<LogLevel>);
+    struct MinLevelSink(Option<LogLevel>);
 
-    impl LogSink for From {
+    impl LogSink for MinLevelSink {
         fn enabled(&self, level: LogLevel) -> bool {
             self.0.is_some_and(|least| level >= least)
         }
@@ -55,8 +55,8 @@ mod tests {
         fn log(&self, _: LogLevel, _: &str, _: &str, _: &[(&str, &str)]) {}
     }
 
-    fn told(program: &str, least: Option<LogLevel>, set: &[&str]) -> Vec<String> {
-        let variables = variables(Path::new(program), &From(least), |name| set.contains(&name));
+    fn format_variables(program: &str, least: Option<LogLevel>, set: &[&str]) -> Vec<String> {
+        let variables = log_variables(Path::new(program), &MinLevelSink(least), |name| set.contains(&name));
         variables.into_iter().map(|(name, level)| format!("{}={level}", name.display())).collect()
     }
 
@@ -72,16 +72,19 @@ mod tests {
             (None, "ERROR"),
         ] {
             let expected = [format!("TF_LOG_SDK={level}"), format!("TF_LOG_PROVIDER_MY_CLOUD={level}")];
-            assert_eq!(told("/p/terraform-provider-my-cloud_v1.2.3_x5", least, &[]), expected);
+            assert_eq!(format_variables("/p/terraform-provider-my-cloud_v1.2.3_x5", least, &[]), expected);
         }
     }
 
     #[test]
     fn preserves_user_variables() {
         let warn = Some(LogLevel::Warn);
-        assert_eq!(told("terraform-provider-time.exe", warn, &["TF_LOG_SDK"]), ["TF_LOG_PROVIDER_TIME=WARN"]);
-        assert_eq!(told("terraform-provider-time", warn, &["TF_LOG_PROVIDER_TIME"]), ["TF_LOG_SDK=WARN"]);
+        assert_eq!(
+            format_variables("terraform-provider-time.exe", warn, &["TF_LOG_SDK"]),
+            ["TF_LOG_PROVIDER_TIME=WARN"]
+        );
+        assert_eq!(format_variables("terraform-provider-time", warn, &["TF_LOG_PROVIDER_TIME"]), ["TF_LOG_SDK=WARN"]);
         // The provider name cannot be derived from a non-standard executable name.
-        assert_eq!(told("/p/provider", warn, &[]), ["TF_LOG_SDK=WARN"]);
+        assert_eq!(format_variables("/p/provider", warn, &[]), ["TF_LOG_SDK=WARN"]);
     }
 }

@@ -6,7 +6,7 @@ use prost::Message as _;
 use prost_reflect::{DeserializeOptions, DynamicMessage, Kind, MessageDescriptor};
 use serde_json::{Map, Value as Json};
 
-use super::messages::method;
+use super::messages::find_method;
 
 /// One call of a log.
 #[derive(Clone, Debug)]
@@ -34,7 +34,7 @@ const ONLY_IN_5: [&str; 5] =
 
 /// Maps Go bridge functions to RPCs. A log entry names the caller of the function that sent the request. For protocol
 /// 5, that is an adapter named after the RPC. For protocol 6, it is the function that uses the response.
-const ASKED_BY: [(&str, &str); 12] = [
+const RPC_BY_CALLER: [(&str, &str); 12] = [
     ("validateProviderConfig", "ValidateProviderConfig"),
     ("ConfigureWithContext", "ConfigureProvider"),
     ("validateResourceConfig", "ValidateResourceConfig"),
@@ -50,14 +50,14 @@ const ASKED_BY: [(&str, &str); 12] = [
 ];
 
 /// Returns the RPC for a fully qualified Go bridge function name.
-fn procedure(name: &str) -> &str {
+fn rpc_name(name: &str) -> &str {
     let function = name.rsplit('.').next().unwrap_or(name);
     // Closures are named `func1`, `func2` and so on. Only the schema cache makes a call from a closure.
     let number = function.strip_prefix("func");
     if number.is_some_and(|number| !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())) {
         return "GetProviderSchema";
     }
-    ASKED_BY.iter().find(|(asks, _)| *asks == function).map_or(function, |(_, procedure)| procedure)
+    RPC_BY_CALLER.iter().find(|(asks, _)| *asks == function).map_or(function, |(_, procedure)| procedure)
 }
 
 /// Parses a log.
@@ -68,18 +68,18 @@ pub fn read(text: &str) -> Result<Log, String> {
     let text = text.trim().trim_end_matches(',');
     let array = if text.starts_with('[') { text.to_owned() } else { format!("[{text}]") };
     let raw: Vec<Json> = serde_json::from_str(&array).map_err(|error| format!("invalid Go bridge log: {error}"))?;
-    let named = |entry: &Json| entry["name"].as_str().map(|name| procedure(name).to_owned());
+    let named = |entry: &Json| entry["name"].as_str().map(|name| rpc_name(name).to_owned());
     let names: Option<Vec<String>> = raw.iter().map(named).collect();
     let names = names.ok_or("invalid Go bridge log: an entry is missing the `name` field")?;
     let protocol = if names.iter().any(|name| ONLY_IN_5.contains(&name.as_str())) { 5 } else { 6 };
     let entries = raw.iter().zip(names).enumerate().map(|(index, (json, name))| {
-        entry(protocol, &name, json).map_err(|error| format!("entry {} ({name}): {error}", index + 1))
+        parse_entry(protocol, &name, json).map_err(|error| format!("entry {} ({name}): {error}", index + 1))
     });
     Ok(Log { protocol, entries: entries.collect::<Result<_, _>>()? })
 }
 
-fn entry(protocol: u32, procedure: &str, json: &Json) -> Result<Entry, String> {
-    let method = method(protocol, procedure)?;
+fn parse_entry(protocol: u32, procedure: &str, json: &Json) -> Result<Entry, String> {
+    let method = find_method(protocol, procedure)?;
     let request = json["request"].as_str().ok_or("missing field `request`")?;
     let request = DynamicMessage::parse_text_format(method.input(), request)
         .map_err(|error| format!("failed to parse the request as protobuf text format: {error}"))?;
@@ -101,7 +101,7 @@ fn response_message(response: &Json, descriptor: &MessageDescriptor) -> Result<B
     };
     // Ignore fields that have been removed from the protocol.
     let options = DeserializeOptions::new().deny_unknown_fields(false);
-    let json = of_go(response, descriptor);
+    let json = from_go_json(response, descriptor);
     let message = DynamicMessage::deserialize_with_options(descriptor.clone(), json, &options);
     let message = message.map_err(|error| format!("failed to decode the response: {error}"))?;
     Ok(message.encode_to_vec().into())
@@ -109,41 +109,41 @@ fn response_message(response: &Json, descriptor: &MessageDescriptor) -> Result<B
 
 /// Converts Go's `encoding/json` output to protobuf JSON. They differ only in `oneof` fields, which Go wraps in an
 /// object under the capitalized `oneof` name.
-fn of_go(json: Json, descriptor: &MessageDescriptor) -> Json {
+fn from_go_json(json: Json, descriptor: &MessageDescriptor) -> Json {
     let Json::Object(members) = json else { return json };
     let mut plain = Map::new();
     for (name, member) in members {
-        let choice = descriptor.oneofs().find(|choice| in_capitals(choice.name()) == name);
+        let choice = descriptor.oneofs().find(|choice| to_pascal_case(choice.name()) == name);
         match (choice, member) {
             (Some(choice), Json::Object(chosen)) => {
                 for (name, member) in chosen {
-                    if let Some(field) = choice.fields().find(|field| in_capitals(field.name()) == name) {
-                        plain.insert(field.name().to_owned(), inside(member, &field.kind()));
+                    if let Some(field) = choice.fields().find(|field| to_pascal_case(field.name()) == name) {
+                        plain.insert(field.name().to_owned(), convert_field(member, &field.kind()));
                     }
                 }
             }
             (_, member) => {
                 let kind = descriptor.get_field_by_name(&name).map(|field| field.kind());
-                plain.insert(name, kind.map_or(member.clone(), |kind| inside(member, &kind)));
+                plain.insert(name, kind.map_or(member.clone(), |kind| convert_field(member, &kind)));
             }
         }
     }
     Json::Object(plain)
 }
 
-fn inside(json: Json, kind: &Kind) -> Json {
+fn convert_field(json: Json, kind: &Kind) -> Json {
     let Kind::Message(descriptor) = kind else { return json };
     match json {
-        Json::Array(items) => items.into_iter().map(|item| inside(item, kind)).collect(),
+        Json::Array(items) => items.into_iter().map(|item| convert_field(item, kind)).collect(),
         Json::Object(entries) if descriptor.is_map_entry() => {
             let kind = descriptor.map_entry_value_field().kind();
-            Json::Object(entries.into_iter().map(|(key, value)| (key, inside(value, &kind))).collect())
+            Json::Object(entries.into_iter().map(|(key, value)| (key, convert_field(value, &kind))).collect())
         }
-        other => of_go(other, descriptor),
+        other => from_go_json(other, descriptor),
     }
 }
 
-fn in_capitals(name: &str) -> String {
+fn to_pascal_case(name: &str) -> String {
     let words = name.split('_').map(|word| {
         let mut letters = word.chars();
         letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect::<String>()

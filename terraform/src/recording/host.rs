@@ -12,10 +12,10 @@ use tonic::client::Grpc;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-use super::codec::Encoded;
-use super::messages::unreadable;
+use super::codec::PassthroughCodec;
+use super::messages::unreadable_placeholder;
 use super::replay::connection;
-use super::tape::{Answer, RecordedCall, Tape};
+use super::tape::{RecordedCall, RecordedResponse, Tape};
 use crate::serve;
 
 /// RPCs that the protocol server handles without the provider.
@@ -33,7 +33,7 @@ impl Host {
     #[must_use]
     pub fn new(tape: Arc<Tape>, provider: Arc<dyn Provider>) -> Self {
         let (channel, theirs) = connection();
-        serve::over(theirs, provider, tape.protocol());
+        serve::serve_in_process(theirs, provider, tape.protocol());
         Self { tape, grpc: Grpc::new(channel).max_decoding_message_size(usize::MAX) }
     }
 
@@ -46,47 +46,48 @@ impl Host {
         if HANDLED_BY_SERVER.contains(&call.procedure.as_str()) {
             return Ok(None);
         }
-        let asked = self.encoded_answers(call).await?;
+        let asked = self.send_request(call).await?;
         Ok(Some(match (&call.answer, asked) {
-            (Answer::Error(error), answers) => self.same_error(call, error, answers)?,
-            (_, Err(status)) => vec![error_instead(&status)],
-            (Answer::Encoded(recorded), Ok(answers)) => {
-                let [mut recorded, now] = [self.tape.readable(call, recorded)?, self.one(call, &answers)?];
+            (RecordedResponse::Error(error), answers) => self.compare_error(call, error, answers)?,
+            (_, Err(status)) => vec![unexpected_error(&status)],
+            (RecordedResponse::Encoded(recorded), Ok(answers)) => {
+                let [mut recorded, now] =
+                    [self.tape.response_to_json(call, recorded)?, self.decode_unary(call, &answers)?];
                 drop_unreadable_identities(&mut recorded);
-                without_nulls(differences(&recorded, &now))
+                ignore_null_differences(differences(&recorded, &now))
             }
-            (Answer::Readable(recorded), Ok(answers)) if recorded.get("events").is_some() => {
-                without_nulls(differences(recorded, &json!({"events": self.all(call, &answers)?})))
+            (RecordedResponse::Readable(recorded), Ok(answers)) if recorded.get("events").is_some() => {
+                ignore_null_differences(differences(recorded, &json!({"events": self.decode_stream(call, &answers)?})))
             }
-            (Answer::Readable(recorded), Ok(answers)) => {
-                without_nulls(differences(recorded, &self.one(call, &answers)?))
+            (RecordedResponse::Readable(recorded), Ok(answers)) => {
+                ignore_null_differences(differences(recorded, &self.decode_unary(call, &answers)?))
             }
         }))
     }
 
-    async fn encoded_answers(&self, call: &RecordedCall) -> Result<Result<Vec<Bytes>, Status>, String> {
-        let question = self.tape.question(call)?;
+    async fn send_request(&self, call: &RecordedCall) -> Result<Result<Vec<Bytes>, Status>, String> {
+        let question = self.tape.encode_request(call)?;
         let path = format!("/tfplugin{}.Provider/{}", self.tape.protocol(), call.procedure);
         let path = PathAndQuery::try_from(path).map_err(|error| error.to_string())?;
         let mut grpc = self.grpc.clone();
         grpc.ready().await.map_err(|error| format!("failed to connect to the protocol server: {error}"))?;
         // A unary response is a stream of one message.
-        Ok(match grpc.server_streaming(Request::new(question), path, Encoded).await {
+        Ok(match grpc.server_streaming(Request::new(question), path, PassthroughCodec).await {
             Ok(answers) => answers.into_inner().try_collect().await,
             Err(status) => Err(status),
         })
     }
 
-    fn all(&self, call: &RecordedCall, answers: &[Bytes]) -> Result<Vec<Json>, String> {
-        answers.iter().map(|answer| self.tape.readable(call, answer)).collect()
+    fn decode_stream(&self, call: &RecordedCall, answers: &[Bytes]) -> Result<Vec<Json>, String> {
+        answers.iter().map(|answer| self.tape.response_to_json(call, answer)).collect()
     }
 
-    fn one(&self, call: &RecordedCall, answers: &[Bytes]) -> Result<Json, String> {
-        self.tape.readable(call, answers.first().map(AsRef::as_ref).unwrap_or_default())
+    fn decode_unary(&self, call: &RecordedCall, answers: &[Bytes]) -> Result<Json, String> {
+        self.tape.response_to_json(call, answers.first().map(AsRef::as_ref).unwrap_or_default())
     }
 
     /// The protocol server converts errors to diagnostics so that Terraform displays them.
-    fn same_error(
+    fn compare_error(
         &self,
         call: &RecordedCall,
         error: &Json,
@@ -94,12 +95,12 @@ impl Host {
     ) -> Result<Vec<Difference>, String> {
         let text = error_from_json(error).to_string();
         let now = match answers {
-            Ok(answers) => Json::Array(self.all(call, &answers)?),
+            Ok(answers) => Json::Array(self.decode_stream(call, &answers)?),
             Err(status) => status.message().into(),
         };
         // Validation is optional. The server reports success if it is unimplemented.
         let is_unchecked = error["kind"] == "unimplemented" && call.procedure.starts_with("Validate");
-        if is_unchecked || says(&now, &text) {
+        if is_unchecked || contains_text(&now, &text) {
             return Ok(Vec::new());
         }
         Ok(vec![Difference { path: "error".to_owned(), recorded: Some(error.clone()), now: Some(now) }])
@@ -110,7 +111,7 @@ impl Host {
 fn drop_unreadable_identities(json: &mut Json) {
     match json {
         Json::Object(members) => {
-            members.retain(|_, member| member["identity_data"] != unreadable());
+            members.retain(|_, member| member["identity_data"] != unreadable_placeholder());
             members.values_mut().for_each(drop_unreadable_identities);
         }
         Json::Array(items) => items.iter_mut().for_each(drop_unreadable_identities),
@@ -119,22 +120,22 @@ fn drop_unreadable_identities(json: &mut Json) {
 }
 
 /// Treats null and absent fields as equal.
-fn without_nulls(mut found: Vec<Difference>) -> Vec<Difference> {
+fn ignore_null_differences(mut found: Vec<Difference>) -> Vec<Difference> {
     let is_something = |json: &Option<Json>| json.as_ref().is_some_and(|json| !json.is_null());
     found.retain(|difference| is_something(&difference.recorded) || is_something(&difference.now));
     found
 }
 
-fn error_instead(status: &Status) -> Difference {
+fn unexpected_error(status: &Status) -> Difference {
     let error = json!({"code": format!("{:?}", status.code()), "message": status.message()});
     Difference { path: "error".to_owned(), recorded: None, now: Some(error) }
 }
 
-fn says(answer: &Json, text: &str) -> bool {
+fn contains_text(answer: &Json, text: &str) -> bool {
     match answer {
         Json::String(said) => said.contains(text),
-        Json::Array(items) => items.iter().any(|item| says(item, text)),
-        Json::Object(members) => members.values().any(|member| says(member, text)),
+        Json::Array(items) => items.iter().any(|item| contains_text(item, text)),
+        Json::Object(members) => members.values().any(|member| contains_text(member, text)),
         _ => false,
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
-use denobridge_core::recording::{Begun, Exchange, MarkedState, Recorder, Side, error_to_json};
+use denobridge_core::recording::{CallStart, Exchange, MarkedState, Recorder, Side, error_to_json};
 use denobridge_core::{Call, CallError, DynamicValue, Provider};
 use futures::StreamExt as _;
 use prost::Message as _;
@@ -16,39 +16,39 @@ use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
 use super::messages::{self, Secrets};
-use super::shapes::About;
+use super::shapes::MessageContext;
 use crate::proto::tfplugin6 as pb;
-use crate::wire6::host::Types;
+use crate::wire6::host::RequestTypes;
 use crate::wire6::{self, Component, ComponentKind, Components};
 
 /// A provider wrapper that records all calls.
 pub struct Recording {
     pub(super) inner: Arc<dyn Provider>,
     pub(super) recorder: Arc<Recorder>,
-    pub(super) schema: OnceCell<Arc<Known>>,
+    pub(super) schema: OnceCell<Arc<CachedSchema>>,
 }
 
 /// The provider's cached schema information.
-pub(super) struct Known {
+pub(super) struct CachedSchema {
     pub answer: GetProviderSchemaResponse,
     pub components: Components,
 }
 
 /// The target of a call.
-pub(super) struct Of<'a> {
-    pub known: &'a Known,
-    pub types: Types,
+pub(super) struct CallTarget<'a> {
+    pub known: &'a CachedSchema,
+    pub types: RequestTypes,
 }
 
-impl Of<'_> {
+impl CallTarget<'_> {
     pub fn component(&self) -> &Component {
         &self.types.component
     }
 }
 
 /// A call that is being recorded.
-pub(super) struct Running {
-    begun: Begun,
+pub(super) struct PendingCall {
+    begun: CallStart,
     procedure: &'static str,
     name: Option<String>,
     subject: Option<String>,
@@ -65,17 +65,17 @@ impl Recording {
     }
 
     /// Loads and records the schema on first use. Recording any other call requires it.
-    pub(super) async fn known(&self, call: &Call) -> Option<&Arc<Known>> {
+    pub(super) async fn load_schema(&self, call: &Call) -> Option<&Arc<CachedSchema>> {
         let ask = async || {
             // One caller's cancellation must not abort the shared schema request.
             let call = call.clone().with_cancellation(CancellationToken::new());
             let answer = self.inner.get_provider_schema(&call, GetProviderSchemaRequest {}).await?;
-            Ok::<_, CallError>(self.learn(answer))
+            Ok::<_, CallError>(self.record_schema(answer))
         };
         self.schema.get_or_try_init(ask).await.ok()
     }
 
-    pub(super) fn learn(&self, answer: GetProviderSchemaResponse) -> Arc<Known> {
+    pub(super) fn record_schema(&self, answer: GetProviderSchemaResponse) -> Arc<CachedSchema> {
         let identities = wire6::identity_schemas(&answer.schema.identities);
         let identities =
             pb::get_resource_identity_schemas::Response { identity_schemas: identities, ..Default::default() };
@@ -84,23 +84,28 @@ impl Recording {
             ("GetResourceIdentitySchemas", identities.encode_to_vec()),
         ];
         for (procedure, message) in messages {
-            let about = About { schema: &answer.schema, procedure, name: "" };
-            let json = messages::method(6, procedure)
+            let about = MessageContext { schema: &answer.schema, procedure, name: "" };
+            let json = messages::find_method(6, procedure)
                 .and_then(|method| messages::to_json(&message, &method.output(), about, None));
             self.recorder.schema(procedure, json.unwrap_or_else(Json::String));
         }
-        Arc::new(Known { answer, components: Components::default() })
+        Arc::new(CachedSchema { answer, components: Components::default() })
     }
 
-    pub(super) fn of<'k>(&self, known: &'k Known, kind: ComponentKind, name: &str) -> Option<Of<'k>> {
+    pub(super) fn find_target<'k>(
+        &self,
+        known: &'k CachedSchema,
+        kind: ComponentKind,
+        name: &str,
+    ) -> Option<CallTarget<'k>> {
         let schema = &known.answer.schema;
         let component = known.components.find(schema, kind, name)?;
         let meta = schema.provider_meta.as_ref().map(|schema| schema.implied_type());
-        Some(Of { known, types: Types { component, meta } })
+        Some(CallTarget { known, types: RequestTypes { component, meta } })
     }
 
-    pub(super) fn begin(&self, call: &Call, procedure: &'static str, name: &str) -> Running {
-        Running {
+    pub(super) fn begin(&self, call: &Call, procedure: &'static str, name: &str) -> PendingCall {
+        PendingCall {
             begun: self.recorder.begin(),
             procedure,
             name: Some(name.to_owned()).filter(|name| !name.is_empty()),
@@ -113,16 +118,17 @@ impl Recording {
     /// Records a finished call. `responses` holds the encoded messages, of which a stream can have several.
     pub(super) fn end(
         &self,
-        known: Option<&Arc<Known>>,
-        running: Running,
+        known: Option<&Arc<CachedSchema>>,
+        running: PendingCall,
         answer: Result<Vec<Option<Vec<u8>>>, &CallError>,
     ) {
-        let Running { begun, procedure, name, subject, request, marked } = running;
+        let PendingCall { begun, procedure, name, subject, request, marked } = running;
         let secrets = Secrets { placeholders: self.recorder.placeholders(), marked: &marked };
         let said = |message: Option<&Vec<u8>>, is_request: bool| {
-            let (Some(message), Some(known)) = (message, known) else { return messages::unreadable() };
-            let about = About { schema: &known.answer.schema, procedure, name: name.as_deref().unwrap_or_default() };
-            let json = messages::method(6, procedure).and_then(|method| {
+            let (Some(message), Some(known)) = (message, known) else { return messages::unreadable_placeholder() };
+            let about =
+                MessageContext { schema: &known.answer.schema, procedure, name: name.as_deref().unwrap_or_default() };
+            let json = messages::find_method(6, procedure).and_then(|method| {
                 let descriptor = if is_request { method.input() } else { method.output() };
                 messages::to_json(message, &descriptor, about, Some(&secrets))
             });
@@ -143,7 +149,7 @@ impl Recording {
 }
 
 /// Adds a value whose marks also apply to the call's other values.
-pub(super) fn keep_marked(value: &DynamicValue, marked: &mut Vec<Value>) {
+pub(super) fn collect_marked(value: &DynamicValue, marked: &mut Vec<Value>) {
     if let DynamicValue::Value(value) = value
         && !value.marks_deep().is_empty()
     {
@@ -152,7 +158,7 @@ pub(super) fn keep_marked(value: &DynamicValue, marked: &mut Vec<Value>) {
 }
 
 /// Function signatures cannot declare sensitive values, so only marks identify secrets.
-pub(super) fn keep_secret(value: &DynamicValue, recorder: &Recorder) {
+pub(super) fn register_secrets(value: &DynamicValue, recorder: &Recorder) {
     if let DynamicValue::Value(value) = value {
         // Called only to register the secrets.
         let _ = denobridge_core::recording::to_json(value, &value.ty(), recorder.placeholders());
@@ -160,14 +166,14 @@ pub(super) fn keep_secret(value: &DynamicValue, recorder: &Recorder) {
 }
 
 /// A stream whose events are recorded when it finishes or is dropped.
-struct Watched {
+struct StreamRecorder {
     recording: Recording,
-    known: Option<Arc<Known>>,
-    running: Option<Running>,
+    known: Option<Arc<CachedSchema>>,
+    running: Option<PendingCall>,
     messages: Vec<Option<Vec<u8>>>,
 }
 
-impl Drop for Watched {
+impl Drop for StreamRecorder {
     fn drop(&mut self) {
         if let Some(running) = self.running.take() {
             self.recording.end(self.known.as_ref(), running, Ok(std::mem::take(&mut self.messages)));
@@ -176,15 +182,15 @@ impl Drop for Watched {
 }
 
 impl Recording {
-    pub(super) fn watched<E: Send + 'static>(
+    pub(super) fn record_stream<E: Send + 'static>(
         &self,
         events: futures::stream::BoxStream<'static, E>,
-        known: Option<Arc<Known>>,
-        running: Running,
+        known: Option<Arc<CachedSchema>>,
+        running: PendingCall,
         message: impl Fn(&E) -> Option<Vec<u8>> + Send + 'static,
     ) -> futures::stream::BoxStream<'static, E> {
         let recording = Self::new(Arc::clone(&self.inner), Arc::clone(&self.recorder));
-        let mut watched = Watched { recording, known, running: Some(running), messages: Vec::new() };
+        let mut watched = StreamRecorder { recording, known, running: Some(running), messages: Vec::new() };
         events.inspect(move |event| watched.messages.push(message(event))).boxed()
     }
 }

@@ -17,8 +17,8 @@ use prost_reflect::{
 };
 use serde_json::{Map, Value as Json, json};
 
-use super::shapes::{About, Shape};
-use super::stored;
+use super::shapes::{MessageContext, Shape};
+use super::stored_state;
 
 static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
     let descriptors: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
@@ -29,7 +29,7 @@ static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
 ///
 /// # Errors
 /// The RPC does not exist.
-pub(super) fn method(protocol: u32, procedure: &str) -> Result<MethodDescriptor, String> {
+pub(super) fn find_method(protocol: u32, procedure: &str) -> Result<MethodDescriptor, String> {
     let service = format!("tfplugin{protocol}.Provider");
     let service = POOL.as_ref().map_err(Clone::clone)?.get_service_by_name(&service);
     let method = service.and_then(|service| service.methods().find(|method| method.name() == procedure));
@@ -45,8 +45,8 @@ pub(super) struct Secrets<'a> {
 
 impl Secrets<'_> {
     /// Marks the parts of a value that are secret according to the schema or the component's other values.
-    pub(super) fn marked(&self, shape: &Shape<'_>, value: Value) -> Value {
-        self.marked.iter().fold(shape.marked(value), |value, from| recording::carry_marks(from, value))
+    pub(super) fn apply_marks(&self, shape: &Shape<'_>, value: Value) -> Value {
+        self.marked.iter().fold(shape.apply_marks(value), |value, from| recording::carry_marks(from, value))
     }
 }
 
@@ -57,13 +57,13 @@ impl Secrets<'_> {
 pub(super) fn to_json(
     bytes: &[u8],
     descriptor: &MessageDescriptor,
-    about: About<'_>,
+    about: MessageContext<'_>,
     secrets: Option<&Secrets<'_>>,
 ) -> Result<Json, String> {
     let message = DynamicMessage::decode(descriptor.clone(), bytes).map_err(|error| error.to_string())?;
     let mut json = plain_json(&message)?;
     walk(descriptor, &mut json, about, &mut |leaf, json| {
-        *json = readable(leaf, std::mem::take(json), secrets);
+        *json = leaf_to_json(leaf, std::mem::take(json), secrets);
         Ok(())
     })?;
     Ok(json)
@@ -75,12 +75,12 @@ fn plain_json(message: &DynamicMessage) -> Result<Json, String> {
 }
 
 /// Fields for the client's version and capabilities, which differ between denobridge and the Go bridge.
-pub(super) const ASKER: [&str; 2] = ["terraform_version", "client_capabilities"];
+pub(super) const CLIENT_FIELDS: [&str; 2] = ["terraform_version", "client_capabilities"];
 
-/// An encoded message without the fields of [`ASKER`].
-pub(super) fn without_asker(bytes: &[u8], descriptor: MessageDescriptor) -> Option<Vec<u8>> {
+/// An encoded message without the fields of [`CLIENT_FIELDS`].
+pub(super) fn strip_client_fields(bytes: &[u8], descriptor: MessageDescriptor) -> Option<Vec<u8>> {
     let mut message = DynamicMessage::decode(descriptor, bytes).ok()?;
-    ASKER.iter().for_each(|field| message.clear_field_by_name(field));
+    CLIENT_FIELDS.iter().for_each(|field| message.clear_field_by_name(field));
     Some(message.encode_to_vec())
 }
 
@@ -88,9 +88,13 @@ pub(super) fn without_asker(bytes: &[u8], descriptor: MessageDescriptor) -> Opti
 ///
 /// # Errors
 /// The JSON does not match the message type. The error includes the location.
-pub(super) fn from_json(mut json: Json, descriptor: &MessageDescriptor, about: About<'_>) -> Result<Bytes, String> {
+pub(super) fn from_json(
+    mut json: Json,
+    descriptor: &MessageDescriptor,
+    about: MessageContext<'_>,
+) -> Result<Bytes, String> {
     walk(descriptor, &mut json, about, &mut |leaf, json| {
-        *json = encoded(&leaf, std::mem::take(json)).map_err(|error| format!("{}: {error}", leaf.field))?;
+        *json = leaf_from_json(&leaf, std::mem::take(json)).map_err(|error| format!("{}: {error}", leaf.field))?;
         Ok(())
     })?;
     let message = DynamicMessage::deserialize(descriptor.clone(), json).map_err(|error| error.to_string())?;
@@ -110,14 +114,19 @@ enum LeafKind {
     Bytes,
 }
 
-type Visit<'v> = &'v mut dyn FnMut(Leaf<'_>, &mut Json) -> Result<(), String>;
+type Visitor<'v> = &'v mut dyn FnMut(Leaf<'_>, &mut Json) -> Result<(), String>;
 
-fn walk(descriptor: &MessageDescriptor, json: &mut Json, about: About<'_>, visit: Visit<'_>) -> Result<(), String> {
+fn walk(
+    descriptor: &MessageDescriptor,
+    json: &mut Json,
+    about: MessageContext<'_>,
+    visit: Visitor<'_>,
+) -> Result<(), String> {
     let Json::Object(members) = json else { return Ok(()) };
     // Imported resources specify their own type.
     let own = ["type_name", "target_type_name", "action_type"].iter().find_map(|field| members.get(*field)?.as_str());
     let own = own.unwrap_or(about.name).to_owned();
-    let about = About { name: &own, ..about };
+    let about = MessageContext { name: &own, ..about };
     for field in descriptor.fields() {
         let Some(member) = members.get_mut(field.name()) else { continue };
         if field.is_map() {
@@ -140,8 +149,8 @@ fn walk_field(
     field: &FieldDescriptor,
     json: &mut Json,
     index: usize,
-    about: About<'_>,
-    visit: Visit<'_>,
+    about: MessageContext<'_>,
+    visit: Visitor<'_>,
 ) -> Result<(), String> {
     let kind = match field.kind() {
         Kind::Bytes => LeafKind::Bytes,
@@ -160,17 +169,17 @@ fn is_private(field: &str) -> bool {
     field.ends_with("private")
 }
 
-pub(super) fn bytes_of(json: &Json) -> Bytes {
+pub(super) fn decode_bytes(json: &Json) -> Bytes {
     json.as_str().and_then(|text| STANDARD.decode(text).ok()).unwrap_or_default().into()
 }
 
-fn readable(leaf: Leaf<'_>, json: Json, secrets: Option<&Secrets<'_>>) -> Json {
+fn leaf_to_json(leaf: Leaf<'_>, json: Json, secrets: Option<&Secrets<'_>>) -> Json {
     match leaf.kind {
-        LeafKind::Value => readable_value(leaf.shape, &json, secrets),
-        LeafKind::RawState => stored::readable(leaf.shape.as_ref(), json, secrets),
-        LeafKind::Bytes if leaf.field == "type" => serde_json::from_slice(&bytes_of(&json)).unwrap_or(json),
+        LeafKind::Value => value_to_json(leaf.shape, &json, secrets),
+        LeafKind::RawState => stored_state::state_to_json(leaf.shape.as_ref(), json, secrets),
+        LeafKind::Bytes if leaf.field == "type" => serde_json::from_slice(&decode_bytes(&json)).unwrap_or(json),
         LeafKind::Bytes => {
-            let bytes = bytes_of(&json);
+            let bytes = decode_bytes(&json);
             match (secrets, std::str::from_utf8(&bytes)) {
                 (Some(secrets), _) => secrets.placeholders.bytes(&bytes).into(),
                 (None, Ok(text)) if is_private(leaf.field) => text.into(),
@@ -181,25 +190,25 @@ fn readable(leaf: Leaf<'_>, json: Json, secrets: Option<&Secrets<'_>>) -> Json {
 }
 
 /// The placeholder for an undecodable value, which might contain secrets.
-pub(super) fn unreadable() -> Json {
+pub(super) fn unreadable_placeholder() -> Json {
     json!({"$unreadable": true})
 }
 
-fn readable_value(shape: Option<Shape<'_>>, json: &Json, secrets: Option<&Secrets<'_>>) -> Json {
-    let Some(shape) = shape else { return unreadable() };
+fn value_to_json(shape: Option<Shape<'_>>, json: &Json, secrets: Option<&Secrets<'_>>) -> Json {
+    let Some(shape) = shape else { return unreadable_placeholder() };
     let encoded = match json.get("json") {
-        Some(text) => DynamicValue::Json(bytes_of(text)),
-        None => DynamicValue::MessagePack(bytes_of(&json["msgpack"])),
+        Some(text) => DynamicValue::Json(decode_bytes(text)),
+        None => DynamicValue::MessagePack(decode_bytes(&json["msgpack"])),
     };
     let ty = shape.ty();
-    let Ok(value) = encoded.decode(&ty) else { return unreadable() };
+    let Ok(value) = encoded.decode(&ty) else { return unreadable_placeholder() };
     match secrets {
         None => recording::to_json(&value, &ty, &Placeholders::default()),
-        Some(secrets) => recording::to_json(&secrets.marked(&shape, value), &ty, secrets.placeholders),
+        Some(secrets) => recording::to_json(&secrets.apply_marks(&shape, value), &ty, secrets.placeholders),
     }
 }
 
-fn encoded(leaf: &Leaf<'_>, json: Json) -> Result<Json, String> {
+fn leaf_from_json(leaf: &Leaf<'_>, json: Json) -> Result<Json, String> {
     match leaf.kind {
         LeafKind::Value => {
             let shape = leaf.shape.as_ref().ok_or("the schema does not define a type for this value")?;

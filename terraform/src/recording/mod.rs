@@ -12,12 +12,16 @@ mod messages;
 mod procedures;
 pub mod replay;
 mod shapes;
-mod stored;
+mod stored_state;
 mod tape;
 
 pub use host::Host;
 pub use layer::Recording;
-pub use tape::{Answer, RecordedCall, Tape, Unknown, recorded_schema};
+pub use tape::{RecordedCall, RecordedResponse, Tape, UnmatchedRequest, recorded_schema};
 
 #[cfg(test)]
 mod tests;
+
+// Released names.
+#[doc(hidden)]
+pub use self::{RecordedResponse as Answer, UnmatchedRequest as Unknown};

@@ -21,7 +21,7 @@ use tonic::transport::{Channel, Endpoint, Server};
 use tonic::{Request, Response, async_trait};
 use tower::service_fn;
 
-use super::codec::Encoded;
+use super::codec::PassthroughCodec;
 use super::tape::{RECORDED_ERROR, Tape};
 use crate::client::{DEFAULT_STOP_GRACE, ForeignProvider};
 
@@ -47,12 +47,12 @@ pub fn provider(title: &str, tape: Arc<Tape>, schema: Option<GetProviderSchemaRe
     let (channel, theirs) = connection();
     let protocol = tape.protocol();
     let served = stream::once(async move { Ok::<_, std::io::Error>(theirs) });
-    let player = service_fn(move |request| played(Arc::clone(&tape), request));
+    let player = service_fn(move |request| serve_recorded(Arc::clone(&tape), request));
     tokio::spawn(Server::builder().serve_with_incoming(player, served));
     let player = ForeignProvider::new(title.to_owned(), protocol, channel, None, DEFAULT_STOP_GRACE);
     let player: Arc<dyn Provider> = Arc::new(Surrounded(RecordedErrors(Arc::new(player))));
     match schema {
-        Some(schema) => Arc::new(Layered(WithSchema { inner: player, schema })),
+        Some(schema) => Arc::new(Layered(SchemaOverride { inner: player, schema })),
         None => player,
     }
 }
@@ -79,13 +79,13 @@ impl Around for RecordedErrors {
     }
 }
 
-struct WithSchema {
+struct SchemaOverride {
     inner: Arc<dyn Provider>,
     schema: GetProviderSchemaResponse,
 }
 
 #[async_trait]
-impl Layer for WithSchema {
+impl Layer for SchemaOverride {
     fn inner(&self) -> &dyn Provider {
         &*self.inner
     }
@@ -100,16 +100,16 @@ impl Layer for WithSchema {
 }
 
 /// The server side of the connection. Unary responses are handled as streams of one message.
-async fn played(tape: Arc<Tape>, request: http::Request<Body>) -> Result<http::Response<Body>, Infallible> {
+async fn serve_recorded(tape: Arc<Tape>, request: http::Request<Body>) -> Result<http::Response<Body>, Infallible> {
     let procedure = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
     let answer = service_fn(|asked: Request<Bytes>| {
-        let events = tape.answer(&procedure, asked.get_ref());
+        let events = tape.respond(&procedure, asked.get_ref());
         let events = events.map(|events| {
             let events: BoxStream<'static, _> = Box::pin(stream::iter(events.into_iter().map(Ok)));
             Response::new(events)
         });
         std::future::ready(events)
     });
-    let mut grpc = tonic::server::Grpc::new(Encoded).max_decoding_message_size(usize::MAX);
+    let mut grpc = tonic::server::Grpc::new(PassthroughCodec).max_decoding_message_size(usize::MAX);
     Ok(grpc.server_streaming(answer, request).await)
 }

@@ -6,7 +6,7 @@ use denobridge_core::schema::{Block, ProviderSchema, Schema};
 
 /// The RPC and component that a message belongs to.
 #[derive(Clone, Copy)]
-pub(super) struct About<'a> {
+pub(super) struct MessageContext<'a> {
     pub schema: &'a ProviderSchema,
     /// The RPC name in either protocol.
     pub procedure: &'a str,
@@ -36,12 +36,12 @@ impl Shape<'_> {
     }
 
     /// Marks the parts of a value that the schema declares sensitive.
-    pub fn marked(&self, value: Value) -> Value {
+    pub fn apply_marks(&self, value: Value) -> Value {
         self.block().map_or_else(|| value.clone(), |block| mark_sensitive(block, &value))
     }
 }
 
-impl<'a> About<'a> {
+impl<'a> MessageContext<'a> {
     /// The shape of a field's value. `index` selects an element of a repeated field.
     pub fn shape(&self, field: &str, index: usize) -> Option<Shape<'a>> {
         let plain = |ty: &Type| Some(Shape::Plain(ty.clone()));

@@ -14,7 +14,7 @@ use tonic::Status;
 
 use super::go_log::Log;
 use super::messages;
-use super::shapes::About;
+use super::shapes::MessageContext;
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::{self, host};
 
@@ -33,12 +33,12 @@ pub struct RecordedCall {
     /// The encoded request, if available.
     pub encoded: Option<Bytes>,
     /// The recorded response.
-    pub answer: Answer,
+    pub answer: RecordedResponse,
 }
 
 /// The recorded response.
 #[derive(Clone, Debug)]
-pub enum Answer {
+pub enum RecordedResponse {
     /// A response in recording JSON.
     Readable(Json),
     /// An encoded response.
@@ -49,7 +49,7 @@ pub enum Answer {
 
 /// A request that is not in the recording.
 #[derive(Clone, Debug)]
-pub struct Unknown {
+pub struct UnmatchedRequest {
     /// The RPC name.
     pub procedure: String,
     /// The component's type name.
@@ -58,7 +58,7 @@ pub struct Unknown {
     pub differences: Option<Vec<Difference>>,
 }
 
-impl std::fmt::Display for Unknown {
+impl std::fmt::Display for UnmatchedRequest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let about = self.resource.as_deref().map(|resource| format!(" for {resource}")).unwrap_or_default();
         match &self.differences {
@@ -84,7 +84,7 @@ pub struct Tape {
 #[derive(Default)]
 struct State {
     used: Vec<bool>,
-    unknown: Vec<Unknown>,
+    unknown: Vec<UnmatchedRequest>,
     exact: usize,
 }
 
@@ -105,13 +105,13 @@ impl Tape {
         let schema = log.entries.iter().find(|entry| is_schema(&entry.procedure));
         let schema = schema.and_then(|entry| entry.answer.as_ref().ok());
         let schema = schema.ok_or("cannot decode the log because it does not contain the provider schema")?;
-        let schema = decoded_schema(log.protocol, schema)?;
+        let schema = decode_schema(log.protocol, schema)?;
         let mut calls = Vec::new();
         for entry in log.entries.into_iter().filter(|entry| !is_schema(&entry.procedure)) {
-            let (resource, request) = asked(&schema.schema, log.protocol, &entry.procedure, &entry.request)?;
+            let (resource, request) = decode_request(&schema.schema, log.protocol, &entry.procedure, &entry.request)?;
             let answer = match entry.answer {
-                Ok(response) => Answer::Encoded(response),
-                Err(message) => Answer::Error(json!({"kind": "internal", "message": message})),
+                Ok(response) => RecordedResponse::Encoded(response),
+                Err(message) => RecordedResponse::Error(json!({"kind": "internal", "message": message})),
             };
             let encoded = Some(entry.request);
             calls.push(RecordedCall { procedure: entry.procedure, resource, request, encoded, answer });
@@ -151,13 +151,13 @@ impl Tape {
 
     /// Returns and clears the requests that had no recorded response.
     #[must_use]
-    pub fn take_unknown(&self) -> Vec<Unknown> {
+    pub fn take_unknown(&self) -> Vec<UnmatchedRequest> {
         std::mem::take(&mut self.state.lock().unknown)
     }
 
     /// Returns the response or stream events for an encoded request.
-    pub(super) fn answer(&self, procedure: &str, request: &[u8]) -> Result<Vec<Bytes>, Status> {
-        let output = messages::method(self.protocol, procedure).map_err(Status::unimplemented)?.output();
+    pub(super) fn respond(&self, procedure: &str, request: &[u8]) -> Result<Vec<Bytes>, Status> {
+        let output = messages::find_method(self.protocol, procedure).map_err(Status::unimplemented)?.output();
         match procedure {
             "GetProviderSchema" => return Ok(vec![wire6::provider_schema(&self.schema).encode_to_vec().into()]),
             "GetSchema" => {
@@ -177,14 +177,15 @@ impl Tape {
             }
             _ => {}
         }
-        let (encoded, asked) = (request, asked(&self.schema.schema, self.protocol, procedure, request));
+        let (encoded, asked) = (request, decode_request(&self.schema.schema, self.protocol, procedure, request));
         let (resource, request) = asked.map_err(Status::invalid_argument)?;
         let answer = self.find(procedure, resource.as_deref(), &request, encoded).map_err(|unknown| {
             let message = format!("no recorded response: {unknown}");
             self.state.lock().unknown.push(unknown);
             Status::failed_precondition(message)
         })?;
-        let about = About { schema: &self.schema.schema, procedure, name: resource.as_deref().unwrap_or_default() };
+        let about =
+            MessageContext { schema: &self.schema.schema, procedure, name: resource.as_deref().unwrap_or_default() };
         let message = |json: Json| {
             let message = messages::from_json(json, &output, about);
             message.map_err(|error| {
@@ -192,9 +193,9 @@ impl Tape {
             })
         };
         match answer {
-            Answer::Encoded(bytes) => Ok(vec![bytes]),
-            Answer::Error(error) => Err(Status::internal(format!("{RECORDED_ERROR}{error}"))),
-            Answer::Readable(mut json) => match json.get_mut("events").map(Json::take) {
+            RecordedResponse::Encoded(bytes) => Ok(vec![bytes]),
+            RecordedResponse::Error(error) => Err(Status::internal(format!("{RECORDED_ERROR}{error}"))),
+            RecordedResponse::Readable(mut json) => match json.get_mut("events").map(Json::take) {
                 Some(Json::Array(events)) => events.into_iter().map(message).collect(),
                 _ => Ok(vec![message(json)?]),
             },
@@ -202,34 +203,40 @@ impl Tape {
     }
 
     /// Encodes a recorded request.
-    pub(super) fn question(&self, call: &RecordedCall) -> Result<Bytes, String> {
+    pub(super) fn encode_request(&self, call: &RecordedCall) -> Result<Bytes, String> {
         match &call.encoded {
             Some(bytes) => Ok(bytes.clone()),
             None => {
-                let input = messages::method(self.protocol, &call.procedure)?.input();
-                messages::from_json(call.request.clone(), &input, self.about(call))
+                let input = messages::find_method(self.protocol, &call.procedure)?.input();
+                messages::from_json(call.request.clone(), &input, self.message_context(call))
             }
         }
     }
 
     /// Converts an encoded response to recording JSON.
-    pub(super) fn readable(&self, call: &RecordedCall, answer: &[u8]) -> Result<Json, String> {
-        let output = messages::method(self.protocol, &call.procedure)?.output();
-        messages::to_json(answer, &output, self.about(call), None)
+    pub(super) fn response_to_json(&self, call: &RecordedCall, answer: &[u8]) -> Result<Json, String> {
+        let output = messages::find_method(self.protocol, &call.procedure)?.output();
+        messages::to_json(answer, &output, self.message_context(call), None)
     }
 
-    fn about<'a>(&'a self, call: &'a RecordedCall) -> About<'a> {
+    fn message_context<'a>(&'a self, call: &'a RecordedCall) -> MessageContext<'a> {
         let name = call.resource.as_deref().unwrap_or_default();
-        About { schema: &self.schema.schema, procedure: &call.procedure, name }
+        MessageContext { schema: &self.schema.schema, procedure: &call.procedure, name }
     }
 
-    fn is_exact(&self, procedure: &str, recorded: &[u8], now: &[u8]) -> bool {
-        let Ok(method) = messages::method(self.protocol, procedure) else { return false };
-        let without_asker = |bytes: &[u8]| messages::without_asker(bytes, method.input());
+    fn is_exact_match(&self, procedure: &str, recorded: &[u8], now: &[u8]) -> bool {
+        let Ok(method) = messages::find_method(self.protocol, procedure) else { return false };
+        let without_asker = |bytes: &[u8]| messages::strip_client_fields(bytes, method.input());
         without_asker(recorded).is_some_and(|recorded| Some(recorded) == without_asker(now))
     }
 
-    fn find(&self, procedure: &str, resource: Option<&str>, request: &Json, encoded: &[u8]) -> Result<Answer, Unknown> {
+    fn find(
+        &self,
+        procedure: &str,
+        resource: Option<&str>,
+        request: &Json,
+        encoded: &[u8],
+    ) -> Result<RecordedResponse, UnmatchedRequest> {
         let mut state = self.state.lock();
         let mut again = None;
         let mut most_like: Option<Vec<Difference>> = None;
@@ -241,12 +248,14 @@ impl Tape {
             // A value that was not sent is null.
             found.retain(|difference| difference.recorded.is_some() || difference.now != Some(Json::Null));
             if self.of_go {
-                found.retain(|difference| !messages::ASKER.iter().any(|field| difference.path.starts_with(field)));
+                found.retain(|difference| {
+                    !messages::CLIENT_FIELDS.iter().any(|field| difference.path.starts_with(field))
+                });
             }
             if found.is_empty() && !state.used[index] {
                 state.used[index] = true;
                 state.exact += usize::from(
-                    call.encoded.as_ref().is_some_and(|recorded| self.is_exact(procedure, recorded, encoded)),
+                    call.encoded.as_ref().is_some_and(|recorded| self.is_exact_match(procedure, recorded, encoded)),
                 );
                 return Ok(call.answer.clone());
             }
@@ -256,7 +265,7 @@ impl Tape {
                 most_like = Some(found);
             }
         }
-        let unknown = || Unknown {
+        let unknown = || UnmatchedRequest {
             procedure: procedure.to_owned(),
             resource: resource.map(str::to_owned),
             differences: most_like.clone(),
@@ -266,7 +275,7 @@ impl Tape {
 }
 
 /// Decodes a schema response from either protocol.
-fn decoded_schema(protocol: u32, answer: &[u8]) -> Result<GetProviderSchemaResponse, String> {
+fn decode_schema(protocol: u32, answer: &[u8]) -> Result<GetProviderSchemaResponse, String> {
     let unreadable = |error: prost::DecodeError| format!("failed to decode the recorded schema: {error}");
     let answer = match protocol {
         5 => {
@@ -285,8 +294,8 @@ fn decoded_schema(protocol: u32, answer: &[u8]) -> Result<GetProviderSchemaRespo
 pub fn recorded_schema(schema: &Json, identities: Option<&Json>) -> Result<GetProviderSchemaResponse, String> {
     let nothing = ProviderSchema::default();
     let encoded = |procedure: &str, json: &Json| {
-        let about = About { schema: &nothing, procedure, name: "" };
-        messages::from_json(json.clone(), &messages::method(6, procedure)?.output(), about)
+        let about = MessageContext { schema: &nothing, procedure, name: "" };
+        messages::from_json(json.clone(), &messages::find_method(6, procedure)?.output(), about)
     };
     let schema = encoded("GetProviderSchema", schema)?;
     let schema = pb::get_provider_schema::Response::decode(schema).map_err(|error| error.to_string())?;
@@ -297,17 +306,17 @@ pub fn recorded_schema(schema: &Json, identities: Option<&Json>) -> Result<GetPr
 }
 
 /// Decodes a request into its component name and JSON.
-fn asked(
+fn decode_request(
     schema: &ProviderSchema,
     protocol: u32,
     procedure: &str,
     request: &[u8],
 ) -> Result<(Option<String>, Json), String> {
-    let input = messages::method(protocol, procedure)?.input();
-    let names = messages::to_json(request, &input, About { schema, procedure, name: "" }, None)?;
+    let input = messages::find_method(protocol, procedure)?.input();
+    let names = messages::to_json(request, &input, MessageContext { schema, procedure, name: "" }, None)?;
     let named = ["type_name", "target_type_name", "action_type", "name"].iter();
     let resource = named.filter_map(|field| names[*field].as_str()).next().map(str::to_owned);
-    let about = About { schema, procedure, name: resource.as_deref().unwrap_or_default() };
+    let about = MessageContext { schema, procedure, name: resource.as_deref().unwrap_or_default() };
     let request = messages::to_json(request, &input, about, None)?;
     Ok((resource, request))
 }

@@ -12,8 +12,8 @@ use prost::Message as _;
 use serde_json::{Value as Json, json};
 
 use super::messages::{self, Secrets};
-use super::shapes::About;
-use super::{Answer, Host, RecordedCall, Recording, Tape, recorded_schema, replay};
+use super::shapes::MessageContext;
+use super::{Host, RecordedCall, RecordedResponse, Recording, Tape, recorded_schema, replay};
 use crate::proto::tfplugin6 as pb;
 
 /// Stores and echoes its inputs, and becomes unavailable for `gone`.
@@ -97,7 +97,7 @@ impl Provider for Vault {
 }
 
 /// Sends one request of each kind, with a secret that the schema does not declare.
-async fn ask(provider: &dyn Provider, secret: Value) {
+async fn send_requests(provider: &dyn Provider, secret: Value) {
     let call = Call::new();
     let state = entry(Value::string("a1"), "visible", secret);
     let config = || state.clone().into();
@@ -118,12 +118,12 @@ async fn ask(provider: &dyn Provider, secret: Value) {
 }
 
 /// Records those requests and returns the lines.
-async fn recorded() -> Vec<Json> {
+async fn record_requests() -> Vec<Json> {
     let lines = Arc::new(Mutex::new(Vec::new()));
     let kept = Arc::clone(&lines);
     let recorder = Recorder::new("p1".to_owned(), move |line: &str| kept.lock().unwrap().push(line.to_owned()));
     let provider = Layered(Recording::new(Arc::new(Vault), Arc::new(recorder)));
-    ask(&provider, Value::string("canary-by-mark").with_marks(Marks::SECRET)).await;
+    send_requests(&provider, Value::string("canary-by-mark").with_marks(Marks::SECRET)).await;
     let lines = lines.lock().unwrap();
     lines.iter().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
@@ -145,8 +145,8 @@ fn tape(lines: &[Json]) -> Arc<Tape> {
         request: line["request"].clone(),
         encoded: None,
         answer: match line.get("error") {
-            Some(error) => Answer::Error(error.clone()),
-            None => Answer::Readable(line["response"].clone()),
+            Some(error) => RecordedResponse::Error(error.clone()),
+            None => RecordedResponse::Readable(line["response"].clone()),
         },
     });
     Arc::new(Tape::new(schema, calls.collect()))
@@ -154,7 +154,7 @@ fn tape(lines: &[Json]) -> Arc<Tape> {
 
 #[tokio::test]
 async fn redacts_all_secrets() {
-    let lines = recorded().await;
+    let lines = record_requests().await;
     let text: String = lines.iter().map(Json::to_string).collect();
     for secret in ["canary", "Y2FuYXJ5", "4711"] {
         assert!(!text.contains(secret), "{secret} in {text}");
@@ -167,7 +167,7 @@ async fn redacts_all_secrets() {
 
 #[tokio::test]
 async fn replay_returns_recorded_responses() {
-    let lines = recorded().await;
+    let lines = record_requests().await;
     let tape = tape(&lines);
     let provider = replay::provider("the vault", Arc::clone(&tape), None);
     // Replay only has the placeholders.
@@ -192,7 +192,7 @@ async fn replay_returns_recorded_responses() {
 
 #[tokio::test]
 async fn host_replays_requests_through_server() {
-    let tape = tape(&recorded().await);
+    let tape = tape(&record_requests().await);
     let host = Host::new(Arc::clone(&tape), replay::provider("the vault", Arc::clone(&tape), None));
     for call in tape.calls() {
         assert_eq!(host.ask(call).await, Ok(Some(Vec::new())), "{}", call.procedure);
@@ -217,7 +217,7 @@ async fn host_replays_requests_through_server() {
 
 #[tokio::test]
 async fn unrecorded_request_fails() {
-    let tape = tape(&recorded().await);
+    let tape = tape(&record_requests().await);
     let provider = replay::provider("the vault", Arc::clone(&tape), None);
     let state = entry(Value::string("a1"), "other", Value::string("c"));
     let read = ReadResourceRequest {
@@ -244,9 +244,9 @@ fn redaction_preserves_stored_state_structure() {
             ..pb::upgrade_resource_state::Request::default()
         };
         let (procedure, placeholders) = ("UpgradeResourceState", Placeholders::default());
-        let about = About { schema: &schema, procedure, name: "vault_entry" };
+        let about = MessageContext { schema: &schema, procedure, name: "vault_entry" };
         let secrets = Secrets { placeholders: &placeholders, marked: &[] };
-        let input = messages::method(6, procedure).unwrap().input();
+        let input = messages::find_method(6, procedure).unwrap().input();
         let mut json = messages::to_json(&request.encode_to_vec(), &input, about, Some(&secrets)).unwrap();
         placeholders.mask(&mut json, &[]);
         json["raw_state"].take()
@@ -277,8 +277,8 @@ fn redacts_short_marked_state_values() {
     let request = pb::upgrade_resource_state::Request { raw_state, ..Default::default() };
     let marked = entry(Value::string("a1"), "7", Value::string("7").with_marks(Marks::SECRET));
     let secrets = Secrets { placeholders: &Placeholders::default(), marked: &[marked] };
-    let about = About { schema: &schema(), procedure: "UpgradeResourceState", name: "vault_entry" };
-    let input = messages::method(6, about.procedure).unwrap().input();
+    let about = MessageContext { schema: &schema(), procedure: "UpgradeResourceState", name: "vault_entry" };
+    let input = messages::find_method(6, about.procedure).unwrap().input();
     let json = messages::to_json(&request.encode_to_vec(), &input, about, Some(&secrets)).unwrap();
     assert_eq!(json["raw_state"]["json"], json!({"name": "7", "tags": {"note": "denobridge-secret-1"}}));
 }

@@ -16,7 +16,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 /// An open connection.
 pub(super) struct Connection {
     transport: Box<dyn Transport>,
-    _counted: Option<Counted>,
+    _counted: Option<ConnectionGuard>,
 }
 
 impl Connection {
@@ -32,9 +32,9 @@ pub(super) struct OpenConnections(Arc<AtomicUsize>);
 
 impl OpenConnections {
     /// Counts `connection` until it is dropped.
-    pub(super) fn count(&self, mut connection: Connection) -> Connection {
+    pub(super) fn track(&self, mut connection: Connection) -> Connection {
         self.0.fetch_add(1, Ordering::Relaxed);
-        connection._counted = Some(Counted(Arc::clone(&self.0)));
+        connection._counted = Some(ConnectionGuard(Arc::clone(&self.0)));
         connection
     }
 
@@ -45,9 +45,9 @@ impl OpenConnections {
     }
 }
 
-struct Counted(Arc<AtomicUsize>);
+struct ConnectionGuard(Arc<AtomicUsize>);
 
-impl Drop for Counted {
+impl Drop for ConnectionGuard {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }

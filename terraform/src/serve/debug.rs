@@ -12,9 +12,9 @@ use tokio_util::sync::CancellationToken;
 use super::connection::OpenConnections;
 use super::environment::HostEnvironment;
 use super::log::HostLog;
-use super::provider6::{ProviderService, Rerun};
+use super::provider6::{ProviderService, Reconfigure};
 use super::socket::{Address, Listener};
-use super::{ServeError, ServeOptions, Served, ending, panic, run, variable};
+use super::{ServeError, ServeOptions, ServerConfig, env_var, panic, run, shutdown};
 
 /// Serves `provider` without TLS or a magic cookie until interrupted, and prints `TF_REATTACH_PROVIDERS`.
 ///
@@ -24,27 +24,27 @@ use super::{ServeError, ServeOptions, Served, ending, panic, run, variable};
 /// # Errors
 /// Binding a socket fails, stdout is closed, or the server fails.
 pub async fn serve_debug(provider: Arc<dyn Provider>, options: ServeOptions) -> Result<(), ServeError> {
-    panic::print_as_crashes();
+    panic::install_hook();
     let listener = Listener::open(&HostEnvironment::default()).await?;
     let ending = CancellationToken::new();
-    ending::end_on_interrupt(ending.clone());
-    ending::end_on_termination(ending.clone());
+    shutdown::cancel_on_interrupt(ending.clone());
+    shutdown::cancel_on_termination(ending.clone());
 
     // There is no handshake to negotiate the version.
     let version = options.versions().into_iter().max().unwrap_or_default();
-    let reattach = reattach(&options.address, version, listener.address(), std::process::id());
+    let reattach = reattach_config(&options.address, version, listener.address(), std::process::id());
     let instructions = instructions(&reattach);
     let printed = std::io::stdout().lock().write_all(instructions.as_bytes());
     printed.map_err(|error| ServeError::Handshake { message: error.to_string() })?;
 
-    let log = Arc::new(HostLog::from_environment(options.provider_type(), Some(LogLevel::Info), variable));
-    let service = ProviderService::new(provider, log, Rerun::Allowed);
-    let served = Served { protocol: version, statuses: options.statuses, farewell: None };
+    let log = Arc::new(HostLog::from_environment(options.provider_type(), Some(LogLevel::Info), env_var));
+    let service = ProviderService::new(provider, log, Reconfigure::Allowed);
+    let served = ServerConfig { protocol: version, statuses: options.statuses, farewell: None };
     run(service, served, listener, None, ending, OpenConnections::default()).await
 }
 
 /// `Test` stops Terraform from terminating the process. Without it, Terraform 1.11 also crashes on protocol 6.
-fn reattach(provider_address: &str, version: u32, address: &Address, process: u32) -> String {
+fn reattach_config(provider_address: &str, version: u32, address: &Address, process: u32) -> String {
     json!({
         provider_address: {
             "Protocol": "grpc",
@@ -59,9 +59,9 @@ fn reattach(provider_address: &str, version: u32, address: &Address, process: u3
 
 fn instructions(reattach: &str) -> String {
     let set = if cfg!(windows) {
-        format!("\t$env:TF_REATTACH_PROVIDERS={}", Shell::Pwsh.word(reattach))
+        format!("\t$env:TF_REATTACH_PROVIDERS={}", Shell::Pwsh.quote_word(reattach))
     } else {
-        format!("\tTF_REATTACH_PROVIDERS={}", Shell::Posix.word(reattach))
+        format!("\tTF_REATTACH_PROVIDERS={}", Shell::Posix.quote_word(reattach))
     };
     format!(
         "The provider is running. To attach Terraform or OpenTofu, set this environment variable:\n\n{set}\n\n\
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn formats_reattach_config() {
-        let text = reattach("registry.terraform.io/x/tiny", 6, &Address::Unix("/tmp/p/socket".into()), 42);
+        let text = reattach_config("registry.terraform.io/x/tiny", 6, &Address::Unix("/tmp/p/socket".into()), 42);
         assert_eq!(
             text,
             r#"{"registry.terraform.io/x/tiny":{"Protocol":"grpc","ProtocolVersion":6,"Pid":42,"Test":true,"Addr":{"Network":"unix","String":"/tmp/p/socket"}}}"#

@@ -14,7 +14,7 @@ use super::connection::OpenConnections;
 use super::environment::HostEnvironment;
 use super::log::HostLog;
 use super::socket::Listener;
-use super::{ServeError, direct_start_help, ending, handshake, panic, server, started_by_host, tls, variable};
+use super::{ServeError, direct_start_help, env_var, handshake, panic, server, shutdown, started_by_host, tls};
 
 /// A listening socket that has not been announced to the host yet.
 pub(crate) struct PluginEndpoint {
@@ -36,28 +36,28 @@ impl PluginEndpoint {
             let name = program.file_name().unwrap_or_default().to_string_lossy();
             return Err(ServeError::StartedByHand { help: direct_start_help(&name) });
         }
-        panic::print_as_crashes();
-        ending::ignore_interrupts();
-        let environment = HostEnvironment::read(variable)?;
-        let tls = environment.client_certificate.as_deref().map(tls::automatic).transpose()?;
+        panic::install_hook();
+        shutdown::ignore_interrupts();
+        let environment = HostEnvironment::read(env_var)?;
+        let tls = environment.client_certificate.as_deref().map(tls::configure_auto_mtls).transpose()?;
         let listener = Listener::open(&environment).await?;
         let (ending, connections) = (CancellationToken::new(), OpenConnections::default());
         Ok(Self { environment, listener, tls, ending, connections })
     }
 
     /// The host's protocol versions, unordered. Empty if unspecified.
-    pub(crate) fn offered(&self) -> &[u32] {
+    pub(crate) fn host_versions(&self) -> &[u32] {
         &self.environment.protocol_versions
     }
 
     /// Cancelled at shutdown, regardless of the cause.
-    pub(crate) fn ending(&self) -> &CancellationToken {
+    pub(crate) fn shutdown_token(&self) -> &CancellationToken {
         &self.ending
     }
 
     /// The host's log sink for a provider type.
-    pub(crate) fn log(provider_type: &str) -> Arc<dyn LogSink> {
-        Arc::new(HostLog::from_environment(provider_type, None, variable))
+    pub(crate) fn log_sink(provider_type: &str) -> Arc<dyn LogSink> {
+        Arc::new(HostLog::from_environment(provider_type, None, env_var))
     }
 
     /// Prints the handshake line and serves requests until shutdown.
@@ -70,17 +70,17 @@ impl PluginEndpoint {
         S::Future: Send,
     {
         let Self { environment, listener, tls, ending, connections } = self;
-        ending::end_on_termination(ending.clone());
-        ending::end_with_host(ending.clone(), connections.clone());
+        shutdown::cancel_on_termination(ending.clone());
+        shutdown::cancel_on_host_exit(ending.clone(), connections.clone());
         let certificate = tls.as_ref().map(|tls| tls.certificate.as_ref());
-        let line = handshake::line(version, listener.address(), certificate, environment.asks_for_multiplexing);
-        announce(&line).map_err(|error| ServeError::Handshake { message: error.to_string() })?;
+        let line = handshake::format_line(version, listener.address(), certificate, environment.asks_for_multiplexing);
+        print_handshake(&line).map_err(|error| ServeError::Handshake { message: error.to_string() })?;
         let acceptor = tls.map(|tls| TlsAcceptor::from(tls.config));
         server::run(listener, acceptor, services, ending, connections).await
     }
 }
 
-fn announce(line: &str) -> std::io::Result<()> {
+fn print_handshake(line: &str) -> std::io::Result<()> {
     let mut output = std::io::stdout().lock();
     writeln!(output, "{line}")?;
     output.flush()

@@ -38,7 +38,7 @@ impl HostEnvironment {
             client_certificate: non_empty("PLUGIN_CLIENT_CERT"),
             socket_directory: non_empty("PLUGIN_UNIX_SOCKET_DIR").map(PathBuf::from),
             socket_group: non_empty("PLUGIN_UNIX_SOCKET_GROUP"),
-            ports: ports(non_empty("PLUGIN_MIN_PORT"), non_empty("PLUGIN_MAX_PORT"))?,
+            ports: parse_port_range(non_empty("PLUGIN_MIN_PORT"), non_empty("PLUGIN_MAX_PORT"))?,
             asks_for_multiplexing: non_empty("PLUGIN_MULTIPLEX_GRPC").is_some(),
         })
     }
@@ -49,7 +49,7 @@ pub(super) fn has_cookie(variable: impl Fn(&str) -> Option<String>) -> bool {
     variable(MAGIC_COOKIE.0).as_deref() == Some(MAGIC_COOKIE.1)
 }
 
-fn ports(least: Option<String>, most: Option<String>) -> Result<Option<(u16, u16)>, ServeError> {
+fn parse_port_range(least: Option<String>, most: Option<String>) -> Result<Option<(u16, u16)>, ServeError> {
     let (Some(least), Some(most)) = (least, most) else { return Ok(None) };
     match (least.parse::<u16>(), most.parse::<u16>()) {
         (Ok(least), Ok(most)) if least <= most => Ok(Some((least, most))),

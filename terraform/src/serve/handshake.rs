@@ -16,7 +16,12 @@ pub(super) fn negotiate(offered: &[u32], ours: &[u32]) -> u32 {
 
 /// Formats the line without a newline. `certificate` is the server's leaf in DER. Older hosts only accept six fields,
 /// so the seventh, which declines multiplexing, is only added on request.
-pub(super) fn line(version: u32, address: &Address, certificate: Option<&[u8]>, asks_for_multiplexing: bool) -> String {
+pub(super) fn format_line(
+    version: u32,
+    address: &Address,
+    certificate: Option<&[u8]>,
+    asks_for_multiplexing: bool,
+) -> String {
     let certificate = certificate.map(|der| STANDARD_NO_PAD.encode(der)).unwrap_or_default();
     let mut line =
         format!("{CORE_PROTOCOL_VERSION}|{version}|{}|{}|grpc|{certificate}", address.network(), address.text());
@@ -42,9 +47,9 @@ mod tests {
     #[test]
     fn adds_multiplexing_field_only_on_request() {
         let address = Address::Unix("/tmp/x/socket".into());
-        assert_eq!(line(6, &address, Some(&[0, 1, 2, 3]), false), "1|6|unix|/tmp/x/socket|grpc|AAECAw");
-        assert_eq!(line(6, &address, None, false), "1|6|unix|/tmp/x/socket|grpc|");
+        assert_eq!(format_line(6, &address, Some(&[0, 1, 2, 3]), false), "1|6|unix|/tmp/x/socket|grpc|AAECAw");
+        assert_eq!(format_line(6, &address, None, false), "1|6|unix|/tmp/x/socket|grpc|");
         let address = Address::Tcp("127.0.0.1:10000".parse().unwrap());
-        assert_eq!(line(6, &address, None, true), "1|6|tcp|127.0.0.1:10000|grpc||false");
+        assert_eq!(format_line(6, &address, None, true), "1|6|tcp|127.0.0.1:10000|grpc||false");
     }
 }

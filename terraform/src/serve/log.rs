@@ -31,7 +31,7 @@ impl HostLog {
         default: Option<LogLevel>,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Self {
-        let own = log_variable::of_provider(provider_type);
+        let own = log_variable::for_provider(provider_type);
         let set = [own.as_str(), "TF_LOG_PROVIDER", "TF_LOG"]
             .into_iter()
             .find_map(|name| variable(name).filter(|value| !value.is_empty()));
@@ -46,7 +46,7 @@ impl LogSink for HostLog {
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
         if self.enabled(level) {
-            let line = line(level, module, message, fields, SystemTime::now());
+            let line = format_line(level, module, message, fields, SystemTime::now());
             // A single write keeps concurrent lines from interleaving. A failure cannot be reported.
             let _ = std::io::stderr().lock().write_all(&line);
         }
@@ -62,7 +62,7 @@ impl ProgressSink for LoggedProgress {
     }
 }
 
-fn line(level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)], now: SystemTime) -> Vec<u8> {
+fn format_line(level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)], now: SystemTime) -> Vec<u8> {
     let level = match level {
         LogLevel::Trace => "trace",
         LogLevel::Debug => "debug",
@@ -72,7 +72,7 @@ fn line(level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)], n
     };
     let mut object = Map::new();
     object.insert("@level".to_owned(), Value::from(level));
-    object.insert("@message".to_owned(), Value::from(shortened(message)));
+    object.insert("@message".to_owned(), Value::from(truncate_message(message)));
     object.insert("@module".to_owned(), Value::from(module));
     object.insert("@timestamp".to_owned(), Value::from(timestamp(now)));
     let essential = object.clone();
@@ -89,7 +89,7 @@ fn line(level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)], n
     line.into_bytes()
 }
 
-fn shortened(message: &str) -> String {
+fn truncate_message(message: &str) -> String {
     if message.len() <= MAX_MESSAGE_BYTES {
         return message.to_owned();
     }
@@ -134,7 +134,7 @@ mod tests {
     #[test]
     fn formats_hclog_lines() {
         let now = UNIX_EPOCH + Duration::from_micros(1_767_366_245_000_042);
-        let line = line(LogLevel::Warn, "pool", "two\nlines", &[("script", "a.ts"), ("@level", "forged")], now);
+        let line = format_line(LogLevel::Warn, "pool", "two\nlines", &[("script", "a.ts"), ("@level", "forged")], now);
         assert_eq!(
             String::from_utf8(line).unwrap(),
             "{\"@level\":\"warn\",\"@message\":\"two\\nlines\",\"@module\":\"pool\",\
@@ -145,7 +145,7 @@ mod tests {
     #[test]
     fn truncates_oversized_lines() {
         let long = "\u{e9}\"".repeat(40_000);
-        let line = line(LogLevel::Info, "pool", &long, &[("more", &long)], UNIX_EPOCH);
+        let line = format_line(LogLevel::Info, "pool", &long, &[("more", &long)], UNIX_EPOCH);
         assert!(line.len() <= MAX_LINE_BYTES, "{}", line.len());
         let parsed: Value = serde_json::from_slice(&line).unwrap();
         assert!(parsed["@message"].as_str().unwrap().ends_with("(120000 bytes total)"));

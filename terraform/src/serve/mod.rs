@@ -4,18 +4,18 @@
 //! connects. [`serve`] implements that lifecycle. [`serve_debug`] serves a manually started provider, which hosts find
 //! through `TF_REATTACH_PROVIDERS`.
 
-mod companions;
 mod connection;
 mod debug;
-mod ending;
 mod endpoint;
 mod environment;
 mod handshake;
 mod log;
 mod panic;
+mod plugin_services;
 mod provider5;
 mod provider6;
 mod server;
+mod shutdown;
 mod socket;
 mod tls;
 
@@ -34,7 +34,7 @@ use tonic::transport::Server;
 
 use self::connection::OpenConnections;
 use self::log::HostLog;
-use self::provider6::{ProviderService, Rerun};
+use self::provider6::{ProviderService, Reconfigure};
 use self::server::Services;
 use self::socket::Listener;
 
@@ -76,7 +76,7 @@ pub type Statuses = Arc<dyn Fn(&str) -> Option<WireStatus> + Send + Sync>;
 
 /// A hook that runs before the response to `Shutdown`. Terraform was observed to wait indefinitely for that response,
 /// so the hook times out after [`FAREWELL_LIMIT`].
-pub type Farewell = Arc<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>;
+pub type ShutdownHook = Arc<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>;
 
 /// The timeout of the shutdown hook.
 pub const FAREWELL_LIMIT: Duration = Duration::from_secs(10);
@@ -92,7 +92,7 @@ pub struct ServeOptions {
     /// Optional gRPC error injection.
     pub statuses: Option<Statuses>,
     /// An optional shutdown hook.
-    pub farewell: Option<Farewell>,
+    pub farewell: Option<ShutdownHook>,
 }
 
 impl ServeOptions {
@@ -117,7 +117,7 @@ impl ServeOptions {
 
     /// Sets the shutdown hook.
     #[must_use]
-    pub fn with_farewell(mut self, farewell: Farewell) -> Self {
+    pub fn with_farewell(mut self, farewell: ShutdownHook) -> Self {
         self.farewell = Some(farewell);
         self
     }
@@ -197,7 +197,7 @@ pub enum ServeError {
 /// Whether the magic cookie shows that a plugin host started this process.
 #[must_use]
 pub fn started_by_host() -> bool {
-    environment::has_cookie(variable)
+    environment::has_cookie(env_var)
 }
 
 /// Prints usage instructions for a manually started plugin, and returns the exit code for `main`.
@@ -229,36 +229,39 @@ fn direct_start_help(program: &str) -> String {
 pub async fn serve(provider: Arc<dyn Provider>, options: impl Into<ServeOptions>) -> Result<(), ServeError> {
     let options = options.into();
     let endpoint = PluginEndpoint::open().await?;
-    let version = handshake::negotiate(endpoint.offered(), &options.versions());
-    let log = Arc::new(HostLog::from_environment(options.provider_type(), None, variable));
-    let service = Arc::new(ProviderService::new(provider, log, Rerun::Refused));
-    let served = Served { protocol: version, statuses: options.statuses, farewell: options.farewell };
-    let services = Services::new(Arc::clone(&service), served, endpoint.ending().clone());
+    let version = handshake::negotiate(endpoint.host_versions(), &options.versions());
+    let log = Arc::new(HostLog::from_environment(options.provider_type(), None, env_var));
+    let service = Arc::new(ProviderService::new(provider, log, Reconfigure::Denied));
+    let served = ServerConfig { protocol: version, statuses: options.statuses, farewell: options.farewell };
+    let services = Services::new(Arc::clone(&service), served, endpoint.shutdown_token().clone());
     let result = endpoint.serve(version, services).await;
-    service.end().await;
+    service.shutdown().await;
     result
 }
 
 /// How a provider is served.
-struct Served {
+struct ServerConfig {
     protocol: u32,
     statuses: Option<Statuses>,
-    farewell: Option<Farewell>,
+    farewell: Option<ShutdownHook>,
 }
 
 /// Serves `provider` over an in-process connection for replay, in a task that ends with the connection. There is no
 /// logging or process management. Requires a Tokio runtime.
-pub(crate) fn over(connection: DuplexStream, provider: Arc<dyn Provider>, protocol: u32) {
-    let service = ProviderService::new(provider, Arc::clone(Call::new().log_sink()), Rerun::Allowed);
-    let services =
-        Services::new(Arc::new(service), Served { protocol, statuses: None, farewell: None }, CancellationToken::new());
+pub(crate) fn serve_in_process(connection: DuplexStream, provider: Arc<dyn Provider>, protocol: u32) {
+    let service = ProviderService::new(provider, Arc::clone(Call::new().log_sink()), Reconfigure::Allowed);
+    let services = Services::new(
+        Arc::new(service),
+        ServerConfig { protocol, statuses: None, farewell: None },
+        CancellationToken::new(),
+    );
     let connection = futures::stream::once(async move { Ok::<_, std::io::Error>(connection) });
     tokio::spawn(Server::builder().serve_with_incoming(services, connection));
 }
 
 async fn run(
     service: ProviderService,
-    served: Served,
+    served: ServerConfig,
     listener: Listener,
     acceptor: Option<TlsAcceptor>,
     ending: CancellationToken,
@@ -267,10 +270,10 @@ async fn run(
     let service = Arc::new(service);
     let services = Services::new(Arc::clone(&service), served, ending.clone());
     let result = server::run(listener, acceptor, services, ending, connections).await;
-    service.end().await;
+    service.shutdown().await;
     result
 }
 
-fn variable(name: &str) -> Option<String> {
+fn env_var(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }

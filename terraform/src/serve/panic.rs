@@ -17,33 +17,33 @@ use futures::stream::{self, StreamExt as _};
 
 tokio::task_local! {
     /// Set while a request is being handled.
-    static ANSWERING: ();
+    static IN_REQUEST: ();
 }
 
 /// Marks a future as a request handler.
-pub(super) fn answering<T>(answer: impl Future<Output = T>) -> impl Future<Output = T> {
-    ANSWERING.scope((), answer)
+pub(super) fn scope_request<T>(answer: impl Future<Output = T>) -> impl Future<Output = T> {
+    IN_REQUEST.scope((), answer)
 }
 
 /// Marks a stream as a request handler.
-pub(super) fn answering_in_parts<T>(mut parts: impl Stream<Item = T> + Unpin) -> impl Stream<Item = T> {
-    stream::poll_fn(move |context| ANSWERING.sync_scope((), || parts.poll_next_unpin(context)))
+pub(super) fn scope_stream<T>(mut parts: impl Stream<Item = T> + Unpin) -> impl Stream<Item = T> {
+    stream::poll_fn(move |context| IN_REQUEST.sync_scope((), || parts.poll_next_unpin(context)))
 }
 
 /// Installs the process-wide panic hook.
-pub(super) fn print_as_crashes() {
+pub(super) fn install_hook() {
     std::panic::set_hook(Box::new(|info| {
         // Includes a backtrace if RUST_BACKTRACE is set. A write failure cannot be reported.
-        let _ = std::io::stderr().lock().write_all(report(info, &Backtrace::capture()).as_bytes());
+        let _ = std::io::stderr().lock().write_all(format_report(info, &Backtrace::capture()).as_bytes());
     }));
 }
 
-fn report(info: &PanicHookInfo<'_>, backtrace: &Backtrace) -> String {
-    let of_a_call = ANSWERING.try_with(|()| ()).is_ok();
+fn format_report(info: &PanicHookInfo<'_>, backtrace: &Backtrace) -> String {
+    let of_a_call = IN_REQUEST.try_with(|()| ()).is_ok();
     let message = if of_a_call {
         "a request handler panicked; see the returned diagnostic for details"
     } else {
-        message(info.payload())
+        panic_message(info.payload())
     };
     let mut report = format!("panic: {message}\n");
     if let Some(location) = info.location() {
@@ -56,7 +56,7 @@ fn report(info: &PanicHookInfo<'_>, backtrace: &Backtrace) -> String {
 }
 
 /// The text of a panic.
-pub(super) fn message(payload: &(dyn std::any::Any + Send)) -> &str {
+pub(super) fn panic_message(payload: &(dyn std::any::Any + Send)) -> &str {
     payload
         .downcast_ref::<&'static str>()
         .copied()

@@ -18,12 +18,12 @@ use tonic::{Code, Status};
 
 use denobridge_core::limits::MAX_MESSAGE_BYTES;
 
-use super::companions::Companions;
 use super::connection::{Connection, OpenConnections};
-use super::ending::DRAIN_LIMIT;
+use super::plugin_services::PluginServices;
 use super::provider6::ProviderService;
+use super::shutdown::DRAIN_TIMEOUT;
 use super::socket::Listener;
-use super::{ServeError, Served, Statuses, WireStatus};
+use super::{ServeError, ServerConfig, Statuses, WireStatus};
 use crate::proto::health::health_server::HealthServer;
 use crate::proto::plugin::grpc_broker_server::GrpcBrokerServer;
 use crate::proto::plugin::grpc_controller_server::GrpcControllerServer;
@@ -32,10 +32,10 @@ use crate::proto::tfplugin5::provider_server::ProviderServer as ProviderServer5;
 use crate::proto::tfplugin6::provider_server::ProviderServer as ProviderServer6;
 
 /// The TLS handshake timeout.
-const TLS_HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
+const TLS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of accepted connections queued for the server.
-const ACCEPT_QUEUE: usize = 16;
+const ACCEPT_BACKLOG: usize = 16;
 
 /// All services behind one port.
 #[derive(Clone)]
@@ -46,16 +46,16 @@ pub(super) struct Services {
     statuses: Option<Statuses>,
     provider5: ProviderServer5<ProviderService>,
     provider6: ProviderServer6<ProviderService>,
-    health: HealthServer<Companions>,
-    controller: GrpcControllerServer<Companions>,
-    stdio: GrpcStdioServer<Companions>,
-    broker: GrpcBrokerServer<Companions>,
+    health: HealthServer<PluginServices>,
+    controller: GrpcControllerServer<PluginServices>,
+    stdio: GrpcStdioServer<PluginServices>,
+    broker: GrpcBrokerServer<PluginServices>,
 }
 
 impl Services {
     /// Combines one version of the provider service with go-plugin's auxiliary services.
-    pub(super) fn new(provider: Arc<ProviderService>, served: Served, ending: CancellationToken) -> Self {
-        let companions = Companions { ending, farewell: served.farewell };
+    pub(super) fn new(provider: Arc<ProviderService>, served: ServerConfig, ending: CancellationToken) -> Self {
+        let companions = PluginServices { ending, farewell: served.farewell };
         Self {
             protocol: served.protocol,
             statuses: served.statuses,
@@ -73,7 +73,7 @@ impl Services {
     }
 
     /// The injected status for a request path, if any.
-    fn refused(&self, path: &str) -> Option<Status> {
+    fn injected_status(&self, path: &str) -> Option<Status> {
         let procedure = path.rsplit('/').next().unwrap_or_default();
         let WireStatus { code, message } = self.statuses.as_ref()?(procedure)?;
         Some(Status::new(Code::from_i32(code), message))
@@ -92,19 +92,19 @@ impl Service<http::Request<Body>> for Services {
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         /// The service in a path of the form `/package.Service/Method`.
-        fn service(path: &str) -> &str {
+        fn service_name(path: &str) -> &str {
             path.strip_prefix('/').and_then(|path| path.split_once('/')).map_or("", |(service, _)| service)
         }
-        if let Some(status) = self.refused(request.uri().path()) {
+        if let Some(status) = self.injected_status(request.uri().path()) {
             return Box::pin(async { Ok(status.into_http()) });
         }
-        match service(request.uri().path()) {
+        match service_name(request.uri().path()) {
             ProviderServer5::<ProviderService>::NAME if self.protocol == 5 => self.provider5.call(request),
             ProviderServer6::<ProviderService>::NAME if self.protocol == 6 => self.provider6.call(request),
-            HealthServer::<Companions>::NAME => self.health.call(request),
-            GrpcControllerServer::<Companions>::NAME => self.controller.call(request),
-            GrpcStdioServer::<Companions>::NAME => self.stdio.call(request),
-            GrpcBrokerServer::<Companions>::NAME => self.broker.call(request),
+            HealthServer::<PluginServices>::NAME => self.health.call(request),
+            GrpcControllerServer::<PluginServices>::NAME => self.controller.call(request),
+            GrpcStdioServer::<PluginServices>::NAME => self.stdio.call(request),
+            GrpcBrokerServer::<PluginServices>::NAME => self.broker.call(request),
             _ => Box::pin(async { Ok(Status::unimplemented("unknown service").into_http()) }),
         }
     }
@@ -125,7 +125,7 @@ where
     S: Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
 {
-    let (queue, accepted) = mpsc::channel(ACCEPT_QUEUE);
+    let (queue, accepted) = mpsc::channel(ACCEPT_BACKLOG);
     let accepting = accept_until(listener, acceptor, queue, ending.clone(), connections);
     let serving = Server::builder().serve_with_incoming_shutdown(
         services,
@@ -139,7 +139,7 @@ where
             () = ending.cancelled() => {}
         }
         // An open client connection must not block shutdown.
-        tokio::time::timeout(DRAIN_LIMIT, serving).await.unwrap_or(Ok(()))
+        tokio::time::timeout(DRAIN_TIMEOUT, serving).await.unwrap_or(Ok(()))
     };
     let ((), result) = tokio::join!(accepting, bounded);
     result.map_err(|error| ServeError::Serve { message: error.to_string() })
@@ -163,7 +163,7 @@ async fn accept_until(
             tokio::time::sleep(Duration::from_millis(50)).await;
             continue;
         };
-        let connection = connections.count(connection);
+        let connection = connections.track(connection);
         let Some(acceptor) = acceptor.clone() else {
             let _ = queue.send(Ok(connection)).await;
             continue;
@@ -171,7 +171,7 @@ async fn accept_until(
         let queue = queue.clone();
         tokio::spawn(async move {
             // Only unauthorized clients fail here, and they receive the TLS alert.
-            if let Ok(Ok(stream)) = tokio::time::timeout(TLS_HANDSHAKE_LIMIT, acceptor.accept(connection)).await {
+            if let Ok(Ok(stream)) = tokio::time::timeout(TLS_HANDSHAKE_TIMEOUT, acceptor.accept(connection)).await {
                 let _ = queue.send(Ok(Connection::new(stream))).await;
             }
         });

@@ -168,12 +168,12 @@ mod unix {
         let listener = UnixListener::bind(&path).map_err(failed)?;
         match group {
             None => set_permissions(&path, Permissions::from_mode(0o600)).map_err(failed)?,
-            Some(group) => admit_group(&directory, &path, group)?,
+            Some(group) => grant_group_access(&directory, &path, group)?,
         }
         Ok(Listener { kind: Kind::Unix(listener), address: Address::Unix(path), _directory: Some(directory) })
     }
 
-    fn admit_group(directory: &TempDir, socket: &Path, group: &str) -> Result<(), ServeError> {
+    fn grant_group_access(directory: &TempDir, socket: &Path, group: &str) -> Result<(), ServeError> {
         let failed = |error: std::io::Error| ServeError::Listen {
             message: format!("failed to assign the socket to group {group:?} (PLUGIN_UNIX_SOCKET_GROUP): {error}"),
         };

@@ -9,7 +9,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 use super::ServeError;
-use crate::tls::{Exactly, throw_away_certificate};
+use crate::tls::{PinnedVerifier, generate_certificate};
 
 /// The server's AutoMTLS configuration.
 pub(super) struct ServerTls {
@@ -23,14 +23,14 @@ pub(super) struct ServerTls {
 ///
 /// # Errors
 /// The PEM contains no certificate, or key generation fails.
-pub(super) fn automatic(client_pem: &str) -> Result<ServerTls, ServeError> {
+pub(super) fn configure_auto_mtls(client_pem: &str) -> Result<ServerTls, ServeError> {
     let expected = CertificateDer::from_pem_slice(client_pem.as_bytes()).map_err(|error| ServeError::Environment {
         message: format!("PLUGIN_CLIENT_CERT is not a valid PEM certificate: {error}"),
     })?;
     let (certificate, key) = server_certificate().map_err(|error| ServeError::Tls { message: error.to_string() })?;
 
     let crypto = denobridge_tls::provider();
-    let verifier = Exactly::new(expected, Arc::clone(&crypto));
+    let verifier = PinnedVerifier::new(expected, Arc::clone(&crypto));
     let mut config = ServerConfig::builder_with_provider(crypto)
         .with_safe_default_protocol_versions()
         .map(|builder| builder.with_client_cert_verifier(verifier))
@@ -42,7 +42,7 @@ pub(super) fn automatic(client_pem: &str) -> Result<ServerTls, ServeError> {
 }
 
 fn server_certificate() -> Result<(CertificateDer<'static>, PrivatePkcs8KeyDer<'static>), rcgen::Error> {
-    let (certificate, key) = throw_away_certificate(|params| {
+    let (certificate, key) = generate_certificate(|params| {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     })?;
     Ok((certificate.der().clone(), PrivatePkcs8KeyDer::from(key.serialize_der())))
@@ -54,7 +54,7 @@ mod tests {
 
     #[test]
     fn invalid_certificate_error_names_variable() {
-        let error = automatic("not a certificate").err().unwrap();
+        let error = configure_auto_mtls("not a certificate").err().unwrap();
         assert!(error.to_string().starts_with("PLUGIN_CLIENT_CERT is not a valid PEM certificate"), "{error}");
     }
 }

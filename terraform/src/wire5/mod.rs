@@ -24,7 +24,7 @@ pub(crate) fn get_metadata(response: pb6::get_metadata::Response) -> pb::get_met
 }
 
 /// Converts protocol 5 metadata to protocol 6.
-pub(crate) fn widened_metadata(response: pb::get_metadata::Response) -> pb6::get_metadata::Response {
+pub(crate) fn widen_metadata(response: pb::get_metadata::Response) -> pb6::get_metadata::Response {
     pb6::get_metadata::Response {
         server_capabilities: response.server_capabilities,
         diagnostics: response.diagnostics,

@@ -12,20 +12,21 @@ use crate::wire6;
 /// Each attribute or block that requires protocol 6 produces an error. State stores are silently omitted, because
 /// protocol 5 hosts cannot configure them.
 pub(crate) fn provider_schema(offered: pb6::get_provider_schema::Response) -> pb::get_provider_schema::Response {
-    let mut narrowing = Narrowing::default();
+    let mut narrowing = SchemaDowngrader::default();
     let mut diagnostics = offered.diagnostics;
     let actions = offered.action_schemas.into_iter().map(|(name, action)| {
-        let schema = action.schema.map(|schema| narrowing.schema(schema, &format!("action {name:?}")));
+        let schema = action.schema.map(|schema| narrowing.convert_schema(schema, &format!("action {name:?}")));
         (name, pb::ActionSchema { schema })
     });
     let action_schemas = actions.collect();
     let response = pb::get_provider_schema::Response {
-        provider: offered.provider.map(|schema| narrowing.schema(schema, "provider configuration")),
-        provider_meta: offered.provider_meta.map(|schema| narrowing.schema(schema, "provider metadata")),
-        resource_schemas: narrowing.schemas(offered.resource_schemas, "resource type"),
-        data_source_schemas: narrowing.schemas(offered.data_source_schemas, "data source"),
-        ephemeral_resource_schemas: narrowing.schemas(offered.ephemeral_resource_schemas, "ephemeral resource type"),
-        list_resource_schemas: narrowing.schemas(offered.list_resource_schemas, "list resource type"),
+        provider: offered.provider.map(|schema| narrowing.convert_schema(schema, "provider configuration")),
+        provider_meta: offered.provider_meta.map(|schema| narrowing.convert_schema(schema, "provider metadata")),
+        resource_schemas: narrowing.convert_schemas(offered.resource_schemas, "resource type"),
+        data_source_schemas: narrowing.convert_schemas(offered.data_source_schemas, "data source"),
+        ephemeral_resource_schemas: narrowing
+            .convert_schemas(offered.ephemeral_resource_schemas, "ephemeral resource type"),
+        list_resource_schemas: narrowing.convert_schemas(offered.list_resource_schemas, "list resource type"),
         action_schemas,
         functions: offered.functions,
         server_capabilities: offered.server_capabilities,
@@ -37,12 +38,12 @@ pub(crate) fn provider_schema(offered: pb6::get_provider_schema::Response) -> pb
 
 /// Collects all unsupported features so that they are reported together.
 #[derive(Default)]
-struct Narrowing {
+struct SchemaDowngrader {
     misfits: Diagnostics,
 }
 
-impl Narrowing {
-    fn misfit(&mut self, what: &str, name: &str, place: &str) {
+impl SchemaDowngrader {
+    fn report_unsupported(&mut self, what: &str, name: &str, place: &str) {
         let detail = format!(
             "{what} {name:?} in the {place} is not supported by protocol 5, which the client negotiated. \
              Use Terraform 1.0 or later, or OpenTofu, which support protocol 6."
@@ -50,26 +51,26 @@ impl Narrowing {
         self.misfits.push(Diagnostic::error("Provider requires protocol 6", detail));
     }
 
-    fn schemas(&mut self, schemas: BTreeMap<String, pb6::Schema>, kind: &str) -> BTreeMap<String, pb::Schema> {
+    fn convert_schemas(&mut self, schemas: BTreeMap<String, pb6::Schema>, kind: &str) -> BTreeMap<String, pb::Schema> {
         schemas
             .into_iter()
             .map(|(name, schema)| {
                 let place = format!("{kind} {name:?}");
-                (name, self.schema(schema, &place))
+                (name, self.convert_schema(schema, &place))
             })
             .collect()
     }
 
-    fn schema(&mut self, schema: pb6::Schema, place: &str) -> pb::Schema {
-        let block = schema.block.map(|block| self.block(block, "", place));
+    fn convert_schema(&mut self, schema: pb6::Schema, place: &str) -> pb::Schema {
+        let block = schema.block.map(|block| self.convert_block(block, "", place));
         pb::Schema { version: schema.version, block }
     }
 
     /// `within` is the path to the block, with a dot at its end.
-    fn block(&mut self, block: pb6::schema::Block, within: &str, place: &str) -> pb::schema::Block {
-        let attributes = block.attributes.into_iter().map(|attribute| self.attribute(attribute, within, place));
+    fn convert_block(&mut self, block: pb6::schema::Block, within: &str, place: &str) -> pb::schema::Block {
+        let attributes = block.attributes.into_iter().map(|attribute| self.convert_attribute(attribute, within, place));
         let attributes = attributes.collect();
-        let block_types = block.block_types.into_iter().map(|nested| self.nested_block(nested, within, place));
+        let block_types = block.block_types.into_iter().map(|nested| self.convert_nested_block(nested, within, place));
         pb::schema::Block {
             version: block.version,
             attributes,
@@ -81,13 +82,18 @@ impl Narrowing {
         }
     }
 
-    fn nested_block(&mut self, nested: pb6::schema::NestedBlock, within: &str, place: &str) -> pb::schema::NestedBlock {
+    fn convert_nested_block(
+        &mut self,
+        nested: pb6::schema::NestedBlock,
+        within: &str,
+        place: &str,
+    ) -> pb::schema::NestedBlock {
         let path = format!("{within}{}", nested.type_name);
         let block = nested.block.map(|block| {
             if block.computed {
-                self.misfit("The computed block", &path, place);
+                self.report_unsupported("The computed block", &path, place);
             }
-            self.block(block, &format!("{path}."), place)
+            self.convert_block(block, &format!("{path}."), place)
         });
         pb::schema::NestedBlock {
             type_name: nested.type_name,
@@ -99,9 +105,14 @@ impl Narrowing {
         }
     }
 
-    fn attribute(&mut self, attribute: pb6::schema::Attribute, within: &str, place: &str) -> pb::schema::Attribute {
+    fn convert_attribute(
+        &mut self,
+        attribute: pb6::schema::Attribute,
+        within: &str,
+        place: &str,
+    ) -> pb::schema::Attribute {
         if attribute.nested_type.is_some() {
-            self.misfit("The nested attribute", &format!("{within}{}", attribute.name), place);
+            self.report_unsupported("The nested attribute", &format!("{within}{}", attribute.name), place);
         }
         pb::schema::Attribute {
             name: attribute.name,

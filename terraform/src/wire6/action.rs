@@ -48,11 +48,11 @@ pub(crate) fn invoke_action_event(event: InvokeActionEvent) -> pb::invoke_action
         InvokeActionEvent::Progress(message) => {
             pb::invoke_action::Event { r#type: Some(Type::Progress(Progress { message })) }
         }
-        InvokeActionEvent::Completed(diagnostics) => completed(diagnostics),
+        InvokeActionEvent::Completed(diagnostics) => completed_event(diagnostics),
     }
 }
 
 /// The last event of an action.
-pub(crate) fn completed(messages: Diagnostics) -> pb::invoke_action::Event {
+pub(crate) fn completed_event(messages: Diagnostics) -> pb::invoke_action::Event {
     pb::invoke_action::Event { r#type: Some(Type::Completed(Completed { diagnostics: diagnostics(messages) })) }
 }

@@ -17,13 +17,13 @@ pub(crate) fn to_wire(diagnostics: Diagnostics) -> Vec<pb::Diagnostic> {
             .into(),
             summary: diagnostic.summary,
             detail: diagnostic.detail,
-            attribute: Some(path(&diagnostic.attribute)).filter(|path| !path.steps.is_empty()),
+            attribute: Some(encode_path(&diagnostic.attribute)).filter(|path| !path.steps.is_empty()),
         })
         .collect()
 }
 
 /// The protocol cannot address set elements, so the path is truncated at the set.
-pub(super) fn path(path: &Path) -> pb::AttributePath {
+pub(super) fn encode_path(path: &Path) -> pb::AttributePath {
     use pb::attribute_path::Step;
     use pb::attribute_path::step::Selector;
     let steps = path.steps().iter().map_while(|step| match step {
@@ -53,7 +53,7 @@ mod tests {
     fn truncates_path_at_set_element() {
         let element = PathStep::Element(Box::new(Value::string("x")));
         let into_set = Path::root().attribute("rules").index(2).key("k").then(element).attribute("port");
-        let steps: Vec<_> = path(&into_set).steps.into_iter().filter_map(|step| step.selector).collect();
+        let steps: Vec<_> = encode_path(&into_set).steps.into_iter().filter_map(|step| step.selector).collect();
         use pb::attribute_path::step::Selector;
         let expected = [
             Selector::AttributeName("rules".to_owned()),

@@ -19,7 +19,7 @@ impl From<pb::call_function::Request> for CallFunctionRequest {
 /// Encodes exactly one of a result and an error. Hosts check the error first, and reject a response with neither.
 pub(crate) fn call_function(response: CallFunctionResponse, returns: &Type) -> pb::call_function::Response {
     if let Some(error) = response.error {
-        return failed(error);
+        return error_response(error);
     }
     let mut diagnostics = Diagnostics::new();
     match to_wire(&response.result, returns, "function result", &mut diagnostics) {
@@ -35,17 +35,17 @@ impl From<Diagnostics> for pb::call_function::Response {
             .errors()
             .map(|error| if error.detail.is_empty() { error.summary.clone() } else { error.detail.clone() })
             .collect();
-        failed(FunctionError { text: texts.join("\n"), argument: None })
+        error_response(FunctionError { text: texts.join("\n"), argument: None })
     }
 }
 
-fn failed(error: FunctionError) -> pb::call_function::Response {
-    let error = pb::FunctionError { text: unended(error.text), function_argument: error.argument };
+fn error_response(error: FunctionError) -> pb::call_function::Response {
+    let error = pb::FunctionError { text: strip_final_period(error.text), function_argument: error.argument };
     pb::call_function::Response { result: None, error: Some(error) }
 }
 
 /// Removes the final period, because Terraform adds its own.
-fn unended(mut text: String) -> String {
+fn strip_final_period(mut text: String) -> String {
     if text.ends_with('.') && !text.ends_with("..") {
         text.pop();
     }
@@ -60,7 +60,7 @@ mod tests {
     fn strips_final_period_from_errors() {
         let text = |text: &str| {
             let error = FunctionError { text: text.to_owned(), argument: Some(1) };
-            failed(error).error.map(|error| (error.text, error.function_argument))
+            error_response(error).error.map(|error| (error.text, error.function_argument))
         };
         assert_eq!(text("It is too long. Cut it."), Some(("It is too long. Cut it".to_owned(), Some(1))));
         assert_eq!(text("at most 100 times"), Some(("at most 100 times".to_owned(), Some(1))));

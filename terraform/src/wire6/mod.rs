@@ -15,20 +15,20 @@ mod schema;
 mod state_store;
 mod value;
 
-pub(crate) use action::{completed, invoke_action_event};
+pub(crate) use action::{completed_event, invoke_action_event};
 pub(crate) use component::{Component, ComponentKind, Components};
 pub(crate) use data_source::read_data_source;
 pub(crate) use diagnostics::to_wire as diagnostics;
 pub(crate) use ephemeral::{open_ephemeral_resource, renew_ephemeral_resource};
 pub(crate) use function::call_function;
 pub(crate) use list::list_resource_event;
-pub(crate) use provider::{get_metadata, metadata_of};
+pub(crate) use provider::{get_metadata, metadata_from_schema};
 pub(crate) use resource::{
     apply_resource_change, generate_resource_config, import_resource_state, move_resource_state, plan_resource_change,
     read_resource, upgrade_resource_identity, upgrade_resource_state,
 };
 pub(crate) use schema::{functions, identity_schemas, provider_schema};
-pub(crate) use state_store::{read_state_chunk, written_chunks};
+pub(crate) use state_store::{incoming_chunks, read_state_chunk};
 
 use denobridge_core::provider::{ClientCapabilities, Deferred, RawState, ServerCapabilities};
 

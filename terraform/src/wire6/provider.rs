@@ -12,7 +12,7 @@ use super::{client_capabilities, diagnostics, server_capabilities};
 use crate::proto::tfplugin6 as pb;
 
 /// Derives component names and capabilities from the schema.
-pub(crate) fn metadata_of(response: &GetProviderSchemaResponse) -> GetMetadataResponse {
+pub(crate) fn metadata_from_schema(response: &GetProviderSchemaResponse) -> GetMetadataResponse {
     fn names<T>(components: &BTreeMap<Arc<str>, T>) -> Vec<Arc<str>> {
         components.keys().cloned().collect()
     }
@@ -33,21 +33,21 @@ pub(crate) fn metadata_of(response: &GetProviderSchemaResponse) -> GetMetadataRe
 /// Names of all components.
 pub(crate) fn get_metadata(response: GetMetadataResponse) -> pb::get_metadata::Response {
     use pb::get_metadata as message;
-    fn named<T>(names: &[Arc<str>], entry: impl Fn(String) -> T) -> Vec<T> {
+    fn map_names<T>(names: &[Arc<str>], entry: impl Fn(String) -> T) -> Vec<T> {
         names.iter().map(|name| entry(name.to_string())).collect()
     }
     message::Response {
         server_capabilities: Some(server_capabilities(response.server_capabilities)),
         diagnostics: diagnostics(response.diagnostics),
-        data_sources: named(&response.data_sources, |type_name| message::DataSourceMetadata { type_name }),
-        resources: named(&response.resources, |type_name| message::ResourceMetadata { type_name }),
-        functions: named(&response.functions, |name| message::FunctionMetadata { name }),
-        ephemeral_resources: named(&response.ephemeral_resources, |type_name| message::EphemeralResourceMetadata {
+        data_sources: map_names(&response.data_sources, |type_name| message::DataSourceMetadata { type_name }),
+        resources: map_names(&response.resources, |type_name| message::ResourceMetadata { type_name }),
+        functions: map_names(&response.functions, |name| message::FunctionMetadata { name }),
+        ephemeral_resources: map_names(&response.ephemeral_resources, |type_name| message::EphemeralResourceMetadata {
             type_name,
         }),
-        list_resources: named(&response.list_resources, |type_name| message::ListResourceMetadata { type_name }),
-        state_stores: named(&response.state_stores, |type_name| message::StateStoreMetadata { type_name }),
-        actions: named(&response.actions, |type_name| message::ActionMetadata { type_name }),
+        list_resources: map_names(&response.list_resources, |type_name| message::ListResourceMetadata { type_name }),
+        state_stores: map_names(&response.state_stores, |type_name| message::StateStoreMetadata { type_name }),
+        actions: map_names(&response.actions, |type_name| message::ActionMetadata { type_name }),
     }
 }
 

@@ -9,7 +9,7 @@ use denobridge_core::provider::{
 };
 use denobridge_core::{Diagnostic, Diagnostics};
 
-use super::diagnostics::path;
+use super::diagnostics::encode_path;
 use super::value::{from_wire, identity_from_wire, identity_to_wire, to_wire};
 use super::{Component, client_capabilities, deferred, diagnostics, raw_state};
 use crate::proto::tfplugin6 as pb;
@@ -112,7 +112,7 @@ pub(crate) fn plan_resource_change(
     let planned_identity = identity_to_wire(response.planned_identity.as_ref(), component.identity.as_ref(), messages);
     pb::plan_resource_change::Response {
         planned_state,
-        requires_replace: response.requires_replace.iter().map(path).collect(),
+        requires_replace: response.requires_replace.iter().map(encode_path).collect(),
         planned_private: response.planned_private,
         diagnostics: diagnostics(response.diagnostics),
         legacy_type_system: response.legacy_type_system,

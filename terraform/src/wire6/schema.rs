@@ -75,7 +75,7 @@ fn function(signature: &FunctionSignature) -> pb::Function {
         r#return: Some(pb::function::Return { r#type: type_bytes(&signature.returns) }),
         summary: signature.summary.clone(),
         description: signature.description.text.clone(),
-        description_kind: kind(&signature.description),
+        description_kind: description_kind(&signature.description),
         deprecation_message: deprecation(signature.deprecation.as_ref(), "This function is deprecated."),
     }
 }
@@ -87,7 +87,7 @@ fn parameter(parameter: &FunctionParameter) -> pb::function::Parameter {
         allow_null_value: parameter.allow_null,
         allow_unknown_values: parameter.allow_unknown,
         description: parameter.description.text.clone(),
-        description_kind: kind(&parameter.description),
+        description_kind: description_kind(&parameter.description),
     }
 }
 
@@ -106,7 +106,7 @@ fn block(block: &Block) -> pb::schema::Block {
         attributes: block.attributes.iter().map(attribute).collect(),
         block_types: block.blocks.iter().map(nested_block).collect(),
         description: block.description.text.clone(),
-        description_kind: kind(&block.description),
+        description_kind: description_kind(&block.description),
         deprecated: block.deprecation.is_some(),
         deprecation_message: block.deprecation.clone().unwrap_or_default(),
         computed: block.computed,
@@ -141,7 +141,7 @@ fn attribute(attribute: &Attribute) -> pb::schema::Attribute {
         r#type: ty,
         nested_type,
         description: attribute.description.text.clone(),
-        description_kind: kind(&attribute.description),
+        description_kind: description_kind(&attribute.description),
         required: attribute.required,
         optional: attribute.optional,
         computed: attribute.computed,
@@ -175,7 +175,7 @@ fn type_bytes(ty: &Type) -> bytes::Bytes {
     type_json::encode(ty).into()
 }
 
-fn kind(description: &Description) -> i32 {
+fn description_kind(description: &Description) -> i32 {
     match description.kind {
         DescriptionKind::Plain => pb::StringKind::Plain,
         DescriptionKind::Markdown => pb::StringKind::Markdown,

@@ -60,7 +60,7 @@ pub(crate) fn read_state_chunk(chunk: Result<StateChunk, Diagnostics>) -> pb::re
 }
 
 /// The chunks that a host writes, including `first`. If the connection fails, the chunk lengths reveal the truncation.
-pub(crate) fn written_chunks(
+pub(crate) fn incoming_chunks(
     first: pb::write_state_bytes::RequestChunk,
     rest: impl Stream<Item = Result<pb::write_state_bytes::RequestChunk, Status>> + Send + 'static,
 ) -> futures::stream::BoxStream<'static, StateChunk> {

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result};
 use denobridge_test_support::link;
 
 /// The variables that a case inherits, in upper or lower case. A trailing `*` matches any suffix.
-const INHERITED: &[&str] = &[
+const INHERITED_VARIABLES: &[&str] = &[
     "DENOBRIDGE_TEST_*",
     "LD_LIBRARY_PATH",
     "TMPDIR",
@@ -39,7 +39,7 @@ const INHERITED: &[&str] = &[
     "RUSTUP_*",
 ];
 
-const FIXED: &[(&str, &str)] = &[
+const FIXED_VARIABLES: &[(&str, &str)] = &[
     ("AWS_EC2_METADATA_DISABLED", "true"),
     ("CHECKPOINT_DISABLE", "1"),
     ("DENO_NO_UPDATE_CHECK", "1"),
@@ -78,7 +78,7 @@ pub fn isolate(command: &mut Command, sandbox: &Path, programs: &[&Path]) -> Res
     let path = programs.iter().map(PathBuf::from).chain([bin]).chain(env::split_paths(&system_path));
     command
         .envs(env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_inherited)))
-        .envs(FIXED.iter().copied())
+        .envs(FIXED_VARIABLES.iter().copied())
         .env("PATH", env::join_paths(path)?)
         .env("HOME", home)
         .env("DENO_DIR", sandbox.join("deno-cache"));
@@ -98,7 +98,7 @@ fn python_environment(prefix: &Path) -> Result<PathBuf> {
 
 fn is_inherited(name: &str) -> bool {
     let name = name.to_ascii_uppercase();
-    INHERITED
+    INHERITED_VARIABLES
         .iter()
         .any(|pattern| pattern.strip_suffix('*').map_or(name == *pattern, |prefix| name.starts_with(prefix)))
 }

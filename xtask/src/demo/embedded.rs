@@ -6,18 +6,18 @@ use std::process::Command;
 use anyhow::{Result, bail};
 use serde_json::Value;
 
-use super::Stage;
-use super::story::{Change, Host, Wanted};
+use super::HostSetup;
+use super::lifecycle::{Change, DesiredFile, Host};
 use crate::process;
 
 /// A state file of `denobridge try`.
 pub struct Embedded<'stage> {
-    stage: Stage<'stage>,
+    stage: HostSetup<'stage>,
 }
 
 impl<'stage> Embedded<'stage> {
     /// Starts with an empty directory.
-    pub fn prepare(stage: Stage<'stage>) -> Self {
+    pub fn prepare(stage: HostSetup<'stage>) -> Self {
         Self { stage }
     }
 
@@ -39,7 +39,7 @@ impl Host for Embedded<'_> {
         self.stage.folder()
     }
 
-    fn plan(&mut self, wanted: &Wanted) -> Result<Change> {
+    fn plan(&mut self, wanted: &DesiredFile) -> Result<Change> {
         let output = self.run(&["--props", &wanted.props().to_string(), "--plan"])?;
         match output.lines().find_map(|line| line.strip_prefix("plan: ")) {
             Some("no change") => Ok(Change::None),
@@ -50,11 +50,11 @@ impl Host for Embedded<'_> {
         }
     }
 
-    fn apply(&mut self, wanted: &Wanted) -> Result<()> {
+    fn apply(&mut self, wanted: &DesiredFile) -> Result<()> {
         self.run(&["--props", &wanted.props().to_string()]).map(drop)
     }
 
-    fn forget_and_import(&mut self, wanted: &Wanted) -> Result<()> {
+    fn forget_and_import(&mut self, wanted: &DesiredFile) -> Result<()> {
         std::fs::remove_file(self.stage.path("state.json"))?;
         let id = wanted.path.display().to_string();
         self.run(&["--props", &wanted.props().to_string(), "--import", &id]).map(drop)

@@ -6,10 +6,10 @@ use std::process::Command;
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::{Value, json};
 
-use super::Stage;
-use super::story::{self, Change, Host, Wanted};
+use super::HostSetup;
+use super::lifecycle::{self, Change, DesiredFile, Host};
 use crate::process;
-use crate::project::place_binary;
+use crate::project::install_binary;
 
 /// The type of a scripted resource in the generic package.
 const TOKEN: &str = "denobridge:index:Script";
@@ -17,14 +17,14 @@ const URN: &str = "urn:pulumi:demo::denobridge-demo::denobridge:index:Script::no
 
 /// A Pulumi project of one resource.
 pub struct Pulumi<'stage> {
-    stage: Stage<'stage>,
+    stage: HostSetup<'stage>,
     pulumi: PathBuf,
 }
 
 impl<'stage> Pulumi<'stage> {
     /// Installs the plugin and creates a stack.
-    pub fn prepare(stage: Stage<'stage>, pulumi: &Path) -> Result<Self> {
-        place_binary(&stage.binary, &stage.path("plugin"), "pulumi-resource-denobridge")?;
+    pub fn prepare(stage: HostSetup<'stage>, pulumi: &Path) -> Result<Self> {
+        install_binary(&stage.binary, &stage.path("plugin"), "pulumi-resource-denobridge")?;
         for folder in ["state", "home"] {
             std::fs::create_dir(stage.path(folder)).with_context(|| format!("failed to create the folder {folder}"))?;
         }
@@ -43,7 +43,7 @@ impl<'stage> Pulumi<'stage> {
     }
 
     fn run(&self, arguments: &[&str]) -> Result<String> {
-        println!("    $ pulumi {}", story::subcommand(arguments));
+        println!("    $ pulumi {}", lifecycle::subcommand(arguments));
         let output = process::capture(&mut self.command(arguments)?)?.success()?;
         self.stage.echo(&output);
         Ok(output)
@@ -58,7 +58,7 @@ impl<'stage> Pulumi<'stage> {
         }
     }
 
-    fn write_program(&self, wanted: &Wanted) -> Result<()> {
+    fn write_program(&self, wanted: &DesiredFile) -> Result<()> {
         let program = json!({
             "name": "denobridge-demo",
             "runtime": "yaml",
@@ -83,7 +83,7 @@ impl Host for Pulumi<'_> {
         self.stage.folder()
     }
 
-    fn plan(&mut self, wanted: &Wanted) -> Result<Change> {
+    fn plan(&mut self, wanted: &DesiredFile) -> Result<Change> {
         self.write_program(wanted)?;
         let preview = self.run(&["preview", "--refresh", "--json", "--show-sames"])?;
         let preview: Value = serde_json::from_str(&preview).context("pulumi preview printed invalid JSON")?;
@@ -101,12 +101,12 @@ impl Host for Pulumi<'_> {
         }
     }
 
-    fn apply(&mut self, wanted: &Wanted) -> Result<()> {
+    fn apply(&mut self, wanted: &DesiredFile) -> Result<()> {
         self.write_program(wanted)?;
         self.run(&["up", "--yes", "--refresh", "--skip-preview"]).map(drop)
     }
 
-    fn forget_and_import(&mut self, wanted: &Wanted) -> Result<()> {
+    fn forget_and_import(&mut self, wanted: &DesiredFile) -> Result<()> {
         self.run(&["state", "delete", URN, "--yes"])?;
         let id = json!({
             "id": wanted.path,

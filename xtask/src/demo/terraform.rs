@@ -6,25 +6,25 @@ use std::process::Command;
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::{Value, json};
 
-use super::Stage;
-use super::story::{self, Change, Host, Wanted};
+use super::HostSetup;
+use super::lifecycle::{self, Change, DesiredFile, Host};
 use crate::process;
-use crate::project::place_binary;
+use crate::project::install_binary;
 use crate::terraform::{cli_configuration, isolate, quote};
 
 const RESOURCE: &str = "denobridge_resource.note";
 
 /// A Terraform working directory.
 pub struct Terraform<'stage> {
-    stage: Stage<'stage>,
+    stage: HostSetup<'stage>,
     terraform: PathBuf,
 }
 
 impl<'stage> Terraform<'stage> {
     /// Installs the provider and writes a CLI configuration that uses it.
-    pub fn prepare(stage: Stage<'stage>, terraform: &Path) -> Result<Self> {
+    pub fn prepare(stage: HostSetup<'stage>, terraform: &Path) -> Result<Self> {
         let provider_folder = stage.path("provider");
-        place_binary(&stage.binary, &provider_folder, "terraform-provider-denobridge")?;
+        install_binary(&stage.binary, &provider_folder, "terraform-provider-denobridge")?;
         stage
             .write("terraform.rc", &cli_configuration(&[("denobridge.invalid/local/denobridge", &provider_folder)]))?;
         Ok(Self { stage, terraform: terraform.to_path_buf() })
@@ -39,13 +39,13 @@ impl<'stage> Terraform<'stage> {
 
     fn run(&self, arguments: &[&str]) -> Result<String> {
         let mut command = self.command(arguments)?;
-        println!("    $ terraform {}", story::subcommand(arguments));
+        println!("    $ terraform {}", lifecycle::subcommand(arguments));
         let output = process::capture(&mut command)?.success()?;
         self.stage.echo(&output);
         Ok(output)
     }
 
-    fn write_configuration(&self, wanted: &Wanted) -> Result<()> {
+    fn write_configuration(&self, wanted: &DesiredFile) -> Result<()> {
         let (script, path) = (quote(&self.stage.script.display()), quote(&wanted.path.display()));
         let (content, mode) = (quote(&wanted.content), quote(&wanted.mode));
         let text = format!(
@@ -75,7 +75,7 @@ impl Host for Terraform<'_> {
         self.stage.folder()
     }
 
-    fn plan(&mut self, wanted: &Wanted) -> Result<Change> {
+    fn plan(&mut self, wanted: &DesiredFile) -> Result<Change> {
         self.write_configuration(wanted)?;
         self.run(&["plan", "-input=false", "-no-color", "-out=plan.bin"])?;
         // Only needed to read the plan as JSON.
@@ -92,12 +92,12 @@ impl Host for Terraform<'_> {
         }
     }
 
-    fn apply(&mut self, wanted: &Wanted) -> Result<()> {
+    fn apply(&mut self, wanted: &DesiredFile) -> Result<()> {
         self.write_configuration(wanted)?;
         self.run(&["apply", "-input=false", "-no-color", "-auto-approve"]).map(drop)
     }
 
-    fn forget_and_import(&mut self, wanted: &Wanted) -> Result<()> {
+    fn forget_and_import(&mut self, wanted: &DesiredFile) -> Result<()> {
         self.run(&["state", "rm", RESOURCE])?;
         let id = json!({
             "id": wanted.path,

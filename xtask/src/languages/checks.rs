@@ -11,7 +11,7 @@ use std::path::Path;
 use anyhow::Result;
 
 use super::packages::Package;
-use super::{Language, Workshop};
+use super::{Language, Workspace};
 
 /// The result for one SDK.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,15 +19,15 @@ pub enum Outcome {
     /// It compiles.
     Compiles,
     /// It was generated, and no further check is available.
-    Written,
+    Generated,
     /// The generator rejected the package.
-    Refused(String),
+    Rejected(String),
     /// The compiler or type checker rejected the SDK.
     Errors(Vec<String>),
 }
 
 /// The results for one package.
-pub struct Checked<'a> {
+pub struct PackageResults<'a> {
     pub package: &'a Package,
     pub outcomes: BTreeMap<Language, Outcome>,
 }
@@ -36,34 +36,34 @@ pub struct Checked<'a> {
 type Errors = BTreeMap<String, Vec<String>>;
 
 /// Checks every generated SDK.
-pub fn check<'a>(workshop: &Workshop<'_>, packages: &'a [Package]) -> Result<Vec<Checked<'a>>> {
+pub fn check<'a>(workshop: &Workspace<'_>, packages: &'a [Package]) -> Result<Vec<PackageResults<'a>>> {
     let mut found: BTreeMap<Language, Errors> = BTreeMap::new();
-    let made = |language| packages.iter().filter(move |package| package.is_made(language));
+    let made = |language| packages.iter().filter(move |package| package.has_sdk(language));
     found.insert(Language::Nodejs, typescript::check(workshop, made(Language::Nodejs))?);
     found.insert(Language::Python, python::check(workshop, made(Language::Python))?);
     found.insert(Language::Go, golang::check(workshop, made(Language::Go))?);
     found.insert(Language::Java, java::check(workshop, made(Language::Java))?);
     let checked = packages.iter().map(|package| {
         let outcome = |language: Language| (language, outcome(package, language, found.get(&language)));
-        Checked { package, outcomes: Language::ALL.into_iter().map(outcome).collect() }
+        PackageResults { package, outcomes: Language::ALL.into_iter().map(outcome).collect() }
     });
     Ok(checked.collect())
 }
 
 fn outcome(package: &Package, language: Language, found: Option<&Errors>) -> Outcome {
     if let Some((_, words)) = package.refused.iter().find(|(refused, _)| *refused == language) {
-        return Outcome::Refused(words.clone());
+        return Outcome::Rejected(words.clone());
     }
     match found.and_then(|found| found.get(&package.name)) {
         Some(errors) => Outcome::Errors(errors.clone()),
         // The table must not depend on whether a Java compiler is installed.
-        None if matches!(language, Language::Yaml | Language::Java) => Outcome::Written,
+        None if matches!(language, Language::Yaml | Language::Java) => Outcome::Generated,
         None => Outcome::Compiles,
     }
 }
 
 /// Assigns an error to the package whose SDK contains it.
-fn file(errors: &mut Errors, sdks: &Path, path: &Path, error: String) {
+fn assign_error(errors: &mut Errors, sdks: &Path, path: &Path, error: String) {
     let inside = path.strip_prefix(sdks).ok().and_then(|inside| inside.components().next());
     let package =
         inside.map_or_else(|| "(elsewhere)".to_owned(), |name| name.as_os_str().to_string_lossy().into_owned());

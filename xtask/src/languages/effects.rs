@@ -11,9 +11,9 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, ensure};
 
 use super::packages::SCRIPTS;
-use super::{Language, Workshop, files};
+use super::{Language, Workspace, files};
 use crate::process;
-use crate::project::place_binary;
+use crate::project::install_binary;
 use crate::terraform::{isolate, quote};
 use crate::tools::Tool;
 
@@ -21,7 +21,7 @@ use crate::tools::Tool;
 const STAGES: [&str; 3] = ["created", "updated", "destroyed"];
 
 /// The journal entry of the action. The Terraform run does not invoke actions, which need Terraform 1.14.
-const TOLD: &str = "low: disk://our-assets is there";
+const ACTION_ENTRY: &str = "low: disk://our-assets is there";
 
 /// A random value that a database stores.
 const KEY: &str = "key-of-people-";
@@ -30,29 +30,29 @@ const KEY: &str = "key-of-people-";
 const ZONE: &str = r#"{"serial":1,"records":[{"name":"www","type":"A","value":"192.0.2.1"}]}"#;
 
 /// The lines of each file, by its path.
-type Disk = BTreeMap<String, Vec<String>>;
+type DiskSnapshot = BTreeMap<String, Vec<String>>;
 
 /// Runs Terraform and YAML, and compares their files with those of the other programs.
-pub fn compare(workshop: &Workshop<'_>) -> Result<()> {
+pub fn compare(workshop: &Workspace<'_>) -> Result<()> {
     let kept = |language: Language| workshop.path("run").join(format!("{SCRIPTS}-{}/kept", language.name()));
     println!("running {SCRIPTS} in terraform …");
     let terraform = terraform(workshop)?;
     println!("running {SCRIPTS} in yaml …");
     let yaml = yaml(workshop)?;
     for stage in STAGES {
-        let expected = disk(&kept(Language::Nodejs).join(stage))?;
-        let mut of_terraform = disk(&terraform.join(stage))?;
-        add_told(&mut of_terraform)?;
-        same(stage, "Terraform", &of_terraform, &expected)?;
-        same(stage, "YAML", &disk(&yaml.join(stage))?, &expected)?;
-        same(stage, "Python", &disk(&kept(Language::Python).join(stage))?, &expected)?;
+        let expected = read_snapshot(&kept(Language::Nodejs).join(stage))?;
+        let mut of_terraform = read_snapshot(&terraform.join(stage))?;
+        add_action_entry(&mut of_terraform)?;
+        ensure_same(stage, "Terraform", &of_terraform, &expected)?;
+        ensure_same(stage, "YAML", &read_snapshot(&yaml.join(stage))?, &expected)?;
+        ensure_same(stage, "Python", &read_snapshot(&kept(Language::Python).join(stage))?, &expected)?;
     }
     println!("Terraform, YAML, TypeScript and Python wrote identical files");
     Ok(())
 }
 
 /// Creates a tool's working directory, with the zone file.
-fn sandbox(workshop: &Workshop<'_>, name: &str) -> Result<PathBuf> {
+fn sandbox(workshop: &Workspace<'_>, name: &str) -> Result<PathBuf> {
     let sandbox = workshop.path("run").join(format!("{SCRIPTS}-{name}"));
     std::fs::create_dir_all(sandbox.join("data/zones")).context("failed to create a disk")?;
     std::fs::write(sandbox.join("data/zones/example.org.json"), format!("{ZONE}\n"))
@@ -61,7 +61,7 @@ fn sandbox(workshop: &Workshop<'_>, name: &str) -> Result<PathBuf> {
 }
 
 /// Runs all stages and takes a disk snapshot after each.
-fn live(sandbox: &Path, mut go_to: impl FnMut(&str) -> Result<()>) -> Result<PathBuf> {
+fn run_stages(sandbox: &Path, mut go_to: impl FnMut(&str) -> Result<()>) -> Result<PathBuf> {
     let kept = sandbox.join("kept");
     for stage in STAGES {
         go_to(stage)?;
@@ -70,11 +70,11 @@ fn live(sandbox: &Path, mut go_to: impl FnMut(&str) -> Result<()>) -> Result<Pat
     Ok(kept)
 }
 
-fn terraform(workshop: &Workshop<'_>) -> Result<PathBuf> {
+fn terraform(workshop: &Workspace<'_>) -> Result<PathBuf> {
     let sandbox = sandbox(workshop, "terraform")?;
     let configuration = workshop.project.path("tests/cases/typed/terraform/main.tf");
     std::fs::copy(configuration, sandbox.join("main.tf")).context("failed to copy a configuration")?;
-    let denobridge = place_binary(&workshop.plugin, &sandbox.join("bin"), "denobridge")?;
+    let denobridge = install_binary(&workshop.plugin, &sandbox.join("bin"), "denobridge")?;
     let mut build = workshop.command(&denobridge)?;
     build.arg("build").arg(workshop.path("examples").join(SCRIPTS)).args([
         "--address",
@@ -82,7 +82,7 @@ fn terraform(workshop: &Workshop<'_>) -> Result<PathBuf> {
         "--mirror",
         "mirror",
     ]);
-    captured(build.current_dir(&sandbox))?;
+    run_captured(build.current_dir(&sandbox))?;
     let settings = sandbox.join("mirror.tfrc");
     let mirror = quote(&sandbox.join("mirror").display());
     let text = format!("provider_installation {{\n  filesystem_mirror {{ path = {mirror} }}\n}}\n");
@@ -90,17 +90,17 @@ fn terraform(workshop: &Workshop<'_>) -> Result<PathBuf> {
     let terraform = |arguments: &[&str]| {
         let mut command = workshop.command(workshop.tools.get(Tool::Terraform)?)?;
         isolate(&mut command, &settings);
-        captured(command.args(arguments).args(["-input=false", "-no-color"]).current_dir(&sandbox))
+        run_captured(command.args(arguments).args(["-input=false", "-no-color"]).current_dir(&sandbox))
     };
     terraform(&["init"])?;
-    live(&sandbox, |stage| match stage {
+    run_stages(&sandbox, |stage| match stage {
         "created" => terraform(&["apply", "-auto-approve"]),
         "updated" => terraform(&["apply", "-auto-approve", "-var", "max_size=2048"]),
         _ => terraform(&["destroy", "-auto-approve"]),
     })
 }
 
-fn yaml(workshop: &Workshop<'_>) -> Result<PathBuf> {
+fn yaml(workshop: &Workspace<'_>) -> Result<PathBuf> {
     let sandbox = sandbox(workshop, Language::Yaml.name())?;
     let sdk = workshop.path("sdks").join(SCRIPTS).join(Language::Yaml.name());
     files::copy(&sdk, &sandbox.join("sdks").join(Language::Yaml.name()))?;
@@ -113,11 +113,11 @@ fn yaml(workshop: &Workshop<'_>) -> Result<PathBuf> {
     let pulumi = |arguments: &[&str]| {
         let mut command = workshop.command(workshop.tools.get(Tool::Pulumi)?)?;
         command.env("PULUMI_BACKEND_URL", format!("file://{}", sandbox.join("state").display()));
-        captured(command.args(arguments).arg("--non-interactive").current_dir(&sandbox))
+        run_captured(command.args(arguments).arg("--non-interactive").current_dir(&sandbox))
     };
     write(&program)?;
     pulumi(&["stack", "init", "dev"])?;
-    live(&sandbox, |stage| match stage {
+    run_stages(&sandbox, |stage| match stage {
         "created" => pulumi(&["up", "--yes", "--skip-preview"]),
         "updated" => write(&larger).and_then(|()| pulumi(&["up", "--yes", "--skip-preview"])),
         _ => pulumi(&["destroy", "--yes", "--skip-preview"]),
@@ -125,16 +125,16 @@ fn yaml(workshop: &Workshop<'_>) -> Result<PathBuf> {
 }
 
 /// Runs a command and shows its output only on failure.
-fn captured(command: &mut Command) -> Result<()> {
+fn run_captured(command: &mut Command) -> Result<()> {
     process::capture(command.stderr(Stdio::piped()))?.success().map(drop)
 }
 
 /// Reads a snapshot, without the values that vary between runs.
-fn disk(folder: &Path) -> Result<Disk> {
-    let mut disk = Disk::new();
+fn read_snapshot(folder: &Path) -> Result<DiskSnapshot> {
+    let mut disk = DiskSnapshot::new();
     let mut open = vec![folder.to_path_buf()];
     while let Some(inside) = open.pop() {
-        for path in files::sorted(&inside)? {
+        for path in files::sorted_entries(&inside)? {
             if path.is_dir() {
                 open.push(path);
                 continue;
@@ -160,15 +160,15 @@ fn without_key(line: &str) -> String {
 }
 
 /// Checks that Terraform did not invoke the action, then adds its entry for the comparison.
-fn add_told(disk: &mut Disk) -> Result<()> {
+fn add_action_entry(disk: &mut DiskSnapshot) -> Result<()> {
     let journal = disk.get_mut("journal").context("the Terraform run wrote no journal")?;
-    ensure!(!journal.iter().any(|line| line == TOLD), "Terraform invoked an action unexpectedly");
-    journal.push(TOLD.to_owned());
+    ensure!(!journal.iter().any(|line| line == ACTION_ENTRY), "Terraform invoked an action unexpectedly");
+    journal.push(ACTION_ENTRY.to_owned());
     journal.sort();
     Ok(())
 }
 
-fn same(stage: &str, tool: &str, found: &Disk, expected: &Disk) -> Result<()> {
+fn ensure_same(stage: &str, tool: &str, found: &DiskSnapshot, expected: &DiskSnapshot) -> Result<()> {
     ensure!(
         found == expected,
         "the files differ at stage `{stage}`; {tool} wrote\n{found:#?}\nTypeScript wrote\n{expected:#?}"
@@ -193,9 +193,9 @@ mod tests {
         std::fs::create_dir_all(folder.path().join("buckets")).unwrap();
         std::fs::write(folder.path().join("buckets/a.json"), "{}\n").unwrap();
         std::fs::write(folder.path().join("journal"), "unlocked\nlocked\nlocked\n").unwrap();
-        let disk = disk(folder.path()).unwrap();
+        let disk = read_snapshot(folder.path()).unwrap();
         let journal = vec!["locked".to_owned(), "unlocked".to_owned()];
         let file = Path::new("buckets").join("a.json").display().to_string();
-        assert_eq!(disk, Disk::from([(file, vec!["{}".to_owned()]), ("journal".to_owned(), journal)]));
+        assert_eq!(disk, DiskSnapshot::from([(file, vec!["{}".to_owned()]), ("journal".to_owned(), journal)]));
     }
 }

@@ -6,7 +6,7 @@ use std::process::Command;
 use anyhow::{Context, Result, bail};
 use serde_json::Value;
 
-use super::{Language, Options, Workshop, files};
+use super::{Language, Options, Workspace, files};
 use crate::process;
 use crate::project::Profile;
 
@@ -14,7 +14,7 @@ use crate::project::Profile;
 const GENERIC: &str = "denobridge";
 
 /// Packages that take minutes to generate.
-const LARGE: [&str; 1] = ["aws"];
+const LARGE_PACKAGES: [&str; 1] = ["aws"];
 
 /// The example script package.
 pub const SCRIPTS: &str = "infra";
@@ -40,13 +40,13 @@ pub struct Package {
 }
 
 /// Generates the SDKs of all packages.
-pub fn generate(workshop: &Workshop<'_>, options: &Options) -> Result<Vec<Package>> {
+pub fn generate(workshop: &Workspace<'_>, options: &Options) -> Result<Vec<Package>> {
     write_schemas(workshop)?;
     copy_scripts(workshop)?;
     let mut packages = Vec::new();
     for (name, source) in sources(workshop)? {
-        let is_left_out = options.names.is_empty() && !options.large && LARGE.contains(&name.as_str());
-        if is_left_out || !options.wants(&name) {
+        let is_left_out = options.names.is_empty() && !options.large && LARGE_PACKAGES.contains(&name.as_str());
+        if is_left_out || !options.includes(&name) {
             continue;
         }
         println!("generating {name} …");
@@ -61,23 +61,23 @@ pub fn generate(workshop: &Workshop<'_>, options: &Options) -> Result<Vec<Packag
 }
 
 /// Writes the schemas of the recorded providers and edge-case packages.
-fn write_schemas(workshop: &Workshop<'_>) -> Result<()> {
+fn write_schemas(workshop: &Workspace<'_>) -> Result<()> {
     let schemas = workshop.project.build("denobridge-test-fixtures", "package-schemas", Profile::Dev)?;
     process::run(Command::new(schemas).arg(workshop.path("schemas")))
 }
 
 /// Copies the examples and their library to an empty directory.
-fn copy_scripts(workshop: &Workshop<'_>) -> Result<()> {
+fn copy_scripts(workshop: &Workspace<'_>) -> Result<()> {
     for folder in ["examples", "script-sdk"] {
         files::copy(&workshop.project.path(folder), &workshop.path(folder))?;
     }
     Ok(())
 }
 
-fn sources(workshop: &Workshop<'_>) -> Result<Vec<(String, Source)>> {
+fn sources(workshop: &Workspace<'_>) -> Result<Vec<(String, Source)>> {
     let folder = workshop.path("schemas");
     let generic = Source { file: workshop.plugin.clone(), parameters: Vec::new() };
-    let scripts = Source::of_scripts(workshop, &workshop.path("examples").join(SCRIPTS));
+    let scripts = Source::from_scripts(workshop, &workshop.path("examples").join(SCRIPTS));
     let mut sources = vec![(GENERIC.to_owned(), generic), (SCRIPTS.to_owned(), scripts)];
     for entry in std::fs::read_dir(&folder).with_context(|| format!("failed to read {}", folder.display()))? {
         let path = entry?.path();
@@ -90,12 +90,12 @@ fn sources(workshop: &Workshop<'_>) -> Result<Vec<(String, Source)>> {
 
 impl Source {
     /// A script directory. The path is absolute, so that programs can run anywhere.
-    fn of_scripts(workshop: &Workshop<'_>, folder: &Path) -> Self {
+    fn from_scripts(workshop: &Workspace<'_>, folder: &Path) -> Self {
         Self { file: workshop.plugin.clone(), parameters: vec![folder.display().to_string()] }
     }
 
     /// The final command-line arguments.
-    fn words(&self) -> impl Iterator<Item = &str> {
+    fn arguments(&self) -> impl Iterator<Item = &str> {
         let parameters = self.parameters.iter().map(String::as_str);
         (!self.parameters.is_empty()).then_some("--").into_iter().chain(parameters)
     }
@@ -107,25 +107,25 @@ impl Package {
     }
 
     /// A script package with no SDKs or component counts yet.
-    pub fn of_scripts(workshop: &Workshop<'_>, name: &str, folder: &Path) -> Self {
-        Self::new(name.to_owned(), Source::of_scripts(workshop, folder))
+    pub fn from_scripts(workshop: &Workspace<'_>, name: &str, folder: &Path) -> Self {
+        Self::new(name.to_owned(), Source::from_scripts(workshop, folder))
     }
 
     /// The SDK directory for a language.
-    pub fn sdk(&self, workshop: &Workshop<'_>, language: Language) -> PathBuf {
+    pub fn sdk(&self, workshop: &Workspace<'_>, language: Language) -> PathBuf {
         workshop.path("sdks").join(&self.name).join(language.name())
     }
 
     /// Whether there is an SDK for a language.
-    pub fn is_made(&self, language: Language) -> bool {
+    pub fn has_sdk(&self, language: Language) -> bool {
         self.refused.iter().all(|(refused, _)| *refused != language)
     }
 
     /// Generates the SDK for a language, or records the error.
-    pub fn generate(&mut self, workshop: &Workshop<'_>, language: Language) -> Result<()> {
+    pub fn generate(&mut self, workshop: &Workspace<'_>, language: Language) -> Result<()> {
         let mut generate = workshop.command(workshop.tools.get(crate::tools::Tool::Pulumi)?)?;
         generate.args(["package", "gen-sdk"]).arg(&self.source.file).args(["--language", language.name(), "--local"]);
-        generate.arg("--out").arg(workshop.path("sdks").join(&self.name)).args(self.source.words());
+        generate.arg("--out").arg(workshop.path("sdks").join(&self.name)).args(self.source.arguments());
         let ended = process::capture(generate.stderr(std::process::Stdio::piped()))?;
         if !ended.status.success() {
             self.refused.push((language, ended.report()));
@@ -135,10 +135,10 @@ impl Package {
         Ok(())
     }
 
-    fn count(&mut self, workshop: &Workshop<'_>) -> Result<()> {
+    fn count(&mut self, workshop: &Workspace<'_>) -> Result<()> {
         let mut ask = workshop.command(workshop.tools.get(crate::tools::Tool::Pulumi)?)?;
         let schema =
-            process::capture(ask.args(["package", "get-schema"]).arg(&self.source.file).args(self.source.words()))?;
+            process::capture(ask.args(["package", "get-schema"]).arg(&self.source.file).args(self.source.arguments()))?;
         let schema = schema.success()?;
         let schema: Value =
             serde_json::from_str(&schema).with_context(|| format!("invalid schema for {}", self.name))?;

@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail, ensure};
 
 use super::checks::typescript;
 use super::packages::Package;
-use super::{Language, Options, Workshop, effects, files, newer, types};
+use super::{Language, Options, Workspace, effects, files, next_version, types};
 use crate::process;
 
 const SOURCES: &str = "tests/languages/programs";
@@ -17,15 +17,16 @@ const SOURCES: &str = "tests/languages/programs";
 const TYPES: &str = "types";
 
 /// The packages of the table that programs use.
-const USED: [&str; 3] = ["denobridge", "infra", "values"];
+const USED_PACKAGES: [&str; 3] = ["denobridge", "infra", "values"];
 
 /// Compiles all programs and runs the executable ones.
-pub fn run(workshop: &Workshop<'_>, packages: &[Package], options: &Options) -> Result<()> {
-    let mut used: Vec<&Package> = packages.iter().filter(|package| USED.contains(&package.name.as_str())).collect();
-    if used.len() < USED.len() {
+pub fn run(workshop: &Workspace<'_>, packages: &[Package], options: &Options) -> Result<()> {
+    let mut used: Vec<&Package> =
+        packages.iter().filter(|package| USED_PACKAGES.contains(&package.name.as_str())).collect();
+    if used.len() < USED_PACKAGES.len() {
         return Ok(());
     }
-    let newer = newer::generate(workshop)?;
+    let newer = next_version::generate(workshop)?;
     used.push(&newer);
     let folder = workshop.path("programs");
     files::copy(&workshop.project.path(SOURCES), &folder)?;
@@ -41,14 +42,14 @@ pub fn run(workshop: &Workshop<'_>, packages: &[Package], options: &Options) -> 
     effects::compare(workshop)
 }
 
-fn compile(workshop: &Workshop<'_>, folder: &Path, used: &[&Package]) -> Result<()> {
+fn compile(workshop: &Workspace<'_>, folder: &Path, used: &[&Package]) -> Result<()> {
     println!("compiling programs …");
     for package in used {
         install_for_node(workshop, folder, package)?;
         install_for_python(workshop, package)?;
     }
     types::compile_typescript(workshop, folder)?;
-    types::read_python(workshop, folder, &python_path(workshop))?;
+    types::type_check_python(workshop, folder, &python_path(workshop))?;
     let types = folder.join(TYPES);
     types::check_typescript(workshop, &types)?;
     types::check_python(workshop, &types, &python_path(workshop))?;
@@ -56,7 +57,7 @@ fn compile(workshop: &Workshop<'_>, folder: &Path, used: &[&Package]) -> Result<
 }
 
 /// Installs an SDK for Node and compiles it as for publishing.
-fn install_for_node(workshop: &Workshop<'_>, folder: &Path, package: &Package) -> Result<()> {
+fn install_for_node(workshop: &Workspace<'_>, folder: &Path, package: &Package) -> Result<()> {
     let installed = folder.join("node_modules/@pulumi").join(&package.name);
     files::copy(&package.sdk(workshop, Language::Nodejs), &installed)?;
     let mut compile = workshop.environment.node(typescript::COMPILER)?;
@@ -68,7 +69,7 @@ fn install_for_node(workshop: &Workshop<'_>, folder: &Path, package: &Package) -
 }
 
 /// Writes the metadata that pip would install. SDKs read their version from it.
-fn install_for_python(workshop: &Workshop<'_>, package: &Package) -> Result<()> {
+fn install_for_python(workshop: &Workspace<'_>, package: &Package) -> Result<()> {
     let sdk = package.sdk(workshop, Language::Python);
     let project = std::fs::read_to_string(sdk.join("pyproject.toml")).context("the Python SDK has no project file")?;
     let project: toml::Table = project.parse().context("invalid project file in the Python SDK")?;
@@ -84,12 +85,12 @@ fn install_for_python(workshop: &Workshop<'_>, package: &Package) -> Result<()> 
 
 /// The programs that have an expected output.
 fn names(folder: &Path) -> Result<Vec<String>> {
-    let files = files::sorted(folder)?;
+    let files = files::sorted_entries(folder)?;
     let programs = files.iter().filter_map(|file| file.file_name()?.to_str()?.strip_suffix(".expected.txt"));
     Ok(programs.map(str::to_owned).collect())
 }
 
-fn run_program(workshop: &Workshop<'_>, name: &str, language: Language, options: &Options) -> Result<()> {
+fn run_program(workshop: &Workspace<'_>, name: &str, language: Language, options: &Options) -> Result<()> {
     let sandbox = workshop.path("run").join(format!("{name}-{}", language.name()));
     files::copy(&workshop.project.path("tests/scripts"), &sandbox)?;
     std::fs::create_dir_all(sandbox.join("state")).context("failed to create a backend")?;
@@ -117,7 +118,7 @@ fn run_program(workshop: &Workshop<'_>, name: &str, language: Language, options:
     Ok(())
 }
 
-fn program(workshop: &Workshop<'_>, name: &str, language: Language) -> Result<Command> {
+fn program(workshop: &Workspace<'_>, name: &str, language: Language) -> Result<Command> {
     let file = |extension| workshop.path("programs").join(format!("{name}.{extension}"));
     if language == Language::Nodejs {
         let mut run = workshop.command(&process::find_on_path("node").context("node is not on PATH")?)?;
@@ -133,7 +134,7 @@ fn program(workshop: &Workshop<'_>, name: &str, language: Language) -> Result<Co
 }
 
 /// Where Python finds the SDKs.
-fn python_path(workshop: &Workshop<'_>) -> Vec<PathBuf> {
-    let used = USED.into_iter().chain([newer::NAME]);
+fn python_path(workshop: &Workspace<'_>) -> Vec<PathBuf> {
+    let used = USED_PACKAGES.into_iter().chain([next_version::NAME]);
     used.map(|package| workshop.path("sdks").join(package).join(Language::Python.name())).collect()
 }

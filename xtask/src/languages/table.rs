@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use anyhow::{Context, Result, bail};
 
 use super::Language;
-use super::checks::{Checked, Outcome};
+use super::checks::{Outcome, PackageResults};
 use crate::project::Project;
 
 const DOCUMENT: &str = "docs/reference/languages.md";
@@ -14,13 +14,13 @@ const BEGIN: &str = "<!-- Written by `cargo xtask languages --update`. -->\n";
 const END: &str = "<!-- End of what is written. -->\n";
 
 /// Shows the table.
-pub fn print(results: &[Checked<'_>]) -> Result<()> {
+pub fn print(results: &[PackageResults<'_>]) -> Result<()> {
     println!("{}", render(results));
-    details(results)
+    print_failures(results)
 }
 
 /// Compares the results with the documented table, or updates the table.
-pub fn keep(project: &Project, results: &[Checked<'_>], update: bool) -> Result<()> {
+pub fn check_or_update(project: &Project, results: &[PackageResults<'_>], update: bool) -> Result<()> {
     print(results)?;
     let path = project.path(DOCUMENT);
     let document = std::fs::read_to_string(&path).with_context(|| format!("failed to read {DOCUMENT}"))?;
@@ -37,11 +37,11 @@ pub fn keep(project: &Project, results: &[Checked<'_>], update: bool) -> Result<
     Ok(())
 }
 
-fn render(results: &[Checked<'_>]) -> String {
+fn render(results: &[PackageResults<'_>]) -> String {
     let mut table = "| package | resources | functions | types | TypeScript | Python | Go | Java | YAML |\n\
                      |---|---|---|---|---|---|---|---|---|\n"
         .to_owned();
-    for Checked { package, outcomes } in results {
+    for PackageResults { package, outcomes } in results {
         let cells: Vec<String> = Language::ALL.iter().filter_map(|language| outcomes.get(language).map(cell)).collect();
         let (resources, functions, types) = (package.resources, package.functions, package.types);
         let cells = cells.join(" | ");
@@ -53,21 +53,21 @@ fn render(results: &[Checked<'_>]) -> String {
 fn cell(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Compiles => "compiles".to_owned(),
-        Outcome::Written => "written".to_owned(),
-        Outcome::Refused(_) => "**refused**".to_owned(),
+        Outcome::Generated => "written".to_owned(),
+        Outcome::Rejected(_) => "**refused**".to_owned(),
         Outcome::Errors(errors) => format!("**{} errors**", errors.len()),
     }
 }
 
 /// Prints the failures. The table comparison decides whether they are expected.
-fn details(results: &[Checked<'_>]) -> Result<()> {
+fn print_failures(results: &[PackageResults<'_>]) -> Result<()> {
     let mut wrong = 0;
-    for Checked { package, outcomes } in results {
+    for PackageResults { package, outcomes } in results {
         for (language, outcome) in outcomes {
             let lines = match outcome {
-                Outcome::Refused(words) => vec![words.clone()],
+                Outcome::Rejected(words) => vec![words.clone()],
                 Outcome::Errors(errors) => errors.iter().take(20).cloned().collect(),
-                Outcome::Compiles | Outcome::Written => continue,
+                Outcome::Compiles | Outcome::Generated => continue,
             };
             wrong += 1;
             println!("\n== {} in {}\n{}", package.name, language.name(), lines.join("\n"));

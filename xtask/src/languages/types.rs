@@ -14,7 +14,7 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::json;
 
 use super::checks::{golang, python, typescript};
-use super::{Workshop, files};
+use super::{Workspace, files};
 use crate::process;
 
 /// The directory of the programs. Go programs are in subdirectories named after their packages.
@@ -25,32 +25,32 @@ const PYTHON_MARK: &str = "# pyright: ignore[";
 const GO_MARK: &str = "// Refused: ";
 
 /// An expected error: its file, line and name.
-struct Refusal {
+struct ExpectedError {
     file: String,
     line: usize,
     name: String,
 }
 
 /// Compiles all TypeScript files in the directory.
-pub fn compile_typescript(workshop: &Workshop<'_>, folder: &Path) -> Result<()> {
+pub fn compile_typescript(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
     compile(workshop, folder)?.success().map(drop)
 }
 
 /// Also checks that the marked lines are rejected.
-pub fn check_typescript(workshop: &Workshop<'_>, folder: &Path) -> Result<()> {
+pub fn check_typescript(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
     compile_typescript(workshop, folder)?;
     // Compile again without the markers, which suppress the errors.
     let unmarked = folder.join("unmarked");
     std::fs::create_dir_all(&unmarked).context("failed to create a folder")?;
     let mut refusals = Vec::new();
-    for file in with_extension(folder, "ts")? {
+    for file in files_with_extension(folder, "ts")? {
         let name = file_name(&file);
         let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         let marks = text
             .lines()
             .enumerate()
             .filter_map(|(index, line)| Some((index, line.trim_start().strip_prefix(TYPESCRIPT_MARK)?)));
-        refusals.extend(marks.map(|(index, name_of)| Refusal {
+        refusals.extend(marks.map(|(index, name_of)| ExpectedError {
             file: name.clone(),
             line: index + 2,
             name: name_of.to_owned(),
@@ -84,7 +84,7 @@ fn typescript_messages(folder: &Path, printed: &str) -> Vec<(String, String)> {
     messages
 }
 
-fn compile(workshop: &Workshop<'_>, folder: &Path) -> Result<process::Captured> {
+fn compile(workshop: &Workspace<'_>, folder: &Path) -> Result<process::Captured> {
     let project = json!({"compilerOptions": {
         "strict": true, "target": "es2022", "module": "commonjs", "moduleResolution": "node", "esModuleInterop": false,
         "skipLibCheck": true, "types": ["node"],
@@ -96,7 +96,7 @@ fn compile(workshop: &Workshop<'_>, folder: &Path) -> Result<process::Captured> 
 }
 
 /// Type-checks all Python files in the directory against the SDKs in `sdks`.
-pub fn read_python(workshop: &Workshop<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
+pub fn type_check_python(workshop: &Workspace<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
     let configuration = json!({"include": ["*.py"], "extraPaths": sdks, "reportUnnecessaryTypeIgnoreComment": "error"});
     let errors = python::pyright(workshop, folder, &configuration)?;
     let errors: Vec<String> = errors.into_iter().map(|(_, error)| error).collect();
@@ -105,12 +105,12 @@ pub fn read_python(workshop: &Workshop<'_>, folder: &Path, sdks: &[PathBuf]) -> 
 }
 
 /// Also checks that the marked lines are rejected.
-pub fn check_python(workshop: &Workshop<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
-    read_python(workshop, folder, sdks)?;
+pub fn check_python(workshop: &Workspace<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
+    type_check_python(workshop, folder, sdks)?;
     let unmarked = folder.join("unmarked");
     std::fs::create_dir_all(&unmarked).context("failed to create a folder")?;
     let mut refusals = Vec::new();
-    for file in with_extension(folder, "py")? {
+    for file in files_with_extension(folder, "py")? {
         let name = file_name(&file);
         let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         for (index, line) in text.lines().enumerate() {
@@ -118,7 +118,7 @@ pub fn check_python(workshop: &Workshop<'_>, folder: &Path, sdks: &[PathBuf]) ->
             let (_, name_of) = rest
                 .split_once("] ")
                 .with_context(|| format!("{name}:{}: the marker does not name the expected error", index + 1))?;
-            refusals.push(Refusal { file: name.clone(), line: index + 1, name: name_of.to_owned() });
+            refusals.push(ExpectedError { file: name.clone(), line: index + 1, name: name_of.to_owned() });
         }
         std::fs::write(unmarked.join(&name), text.replace(PYTHON_MARK, "# [")).context("failed to write a program")?;
     }
@@ -129,7 +129,7 @@ pub fn check_python(workshop: &Workshop<'_>, folder: &Path, sdks: &[PathBuf]) ->
     refusals.iter().try_for_each(|refusal| refusal.require(&messages, &format!("{}:{}", refusal.file, refusal.line)))
 }
 
-impl Refusal {
+impl ExpectedError {
     /// Checks that an error at the marked line contains the name.
     fn require(&self, messages: &[(String, String)], place: &str) -> Result<()> {
         let mut there = messages.iter().filter(|(at, _)| at == place).map(|(_, message)| message.as_str());
@@ -142,47 +142,47 @@ impl Refusal {
 }
 
 /// Checks each Go directory against the SDK of the same name, in a separate module below `modules`.
-pub fn check_go(workshop: &Workshop<'_>, modules: &Path) -> Result<()> {
-    for programs in files::sorted(&workshop.project.path(SOURCES).join("go"))? {
+pub fn check_go(workshop: &Workspace<'_>, modules: &Path) -> Result<()> {
+    for programs in files::sorted_entries(&workshop.project.path(SOURCES).join("go"))? {
         check_go_package(workshop, &programs, &modules.join(file_name(&programs)))?;
     }
     Ok(())
 }
 
-fn check_go_package(workshop: &Workshop<'_>, programs: &Path, module: &Path) -> Result<()> {
+fn check_go_package(workshop: &Workspace<'_>, programs: &Path, module: &Path) -> Result<()> {
     let package = file_name(programs);
     files::copy(&workshop.path("sdks").join(&package).join("go"), module)?;
     golang::pin(workshop, module)?;
     let import = format!("{}/{}", golang::module_name(module)?, go_package(module)?.display());
     let folder = module.join("types");
     files::copy(programs, &folder)?;
-    for file in files::sorted(&folder)? {
+    for file in files::sorted_entries(&folder)? {
         let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         let text = text.replace(&format!("denobridge.test/{package}"), import.trim_end_matches('/'));
         std::fs::write(&file, text).context("failed to write a program")?;
     }
     vet(workshop, module, None)?.success()?;
-    for file in files::sorted(&folder)? {
+    for file in files::sorted_entries(&folder)? {
         let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         let Some(name) = text.lines().find_map(|line| line.strip_prefix(GO_MARK)) else { continue };
         let tag = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let ended = vet(workshop, module, Some(&tag))?;
         ensure!(!ended.status.success(), "{} compiled, but an error was expected", file.display());
-        let said = with_line(&ended.stderr, &file, &text);
+        let said = with_source_line(&ended.stderr, &file, &text);
         ensure!(said.contains(name), "the error for {} does not mention `{name}`: {said}", file.display());
     }
     Ok(())
 }
 
 /// Adds the source line to an error, because an error about a value does not name its property.
-fn with_line(said: &str, file: &Path, text: &str) -> String {
+fn with_source_line(said: &str, file: &Path, text: &str) -> String {
     let place = format!("{}:", file_name(file));
     let row = said.split_once(&place).and_then(|(_, after)| after.split(':').next()?.parse::<usize>().ok());
     let line = row.and_then(|row| text.lines().nth(row.checked_sub(1)?));
     format!("{said} ({})", line.unwrap_or_default().trim())
 }
 
-fn vet(workshop: &Workshop<'_>, module: &Path, tag: Option<&str>) -> Result<process::Captured> {
+fn vet(workshop: &Workspace<'_>, module: &Path, tag: Option<&str>) -> Result<process::Captured> {
     let mut vet = workshop.command(&process::find_on_path("go").context("go is not on PATH")?)?;
     vet.arg("vet").args(tag.map(|tag| format!("-tags={tag}"))).arg("./types/...").stderr(Stdio::piped());
     process::capture(vet.current_dir(module))
@@ -192,7 +192,7 @@ fn vet(workshop: &Workshop<'_>, module: &Path, tag: Option<&str>) -> Result<proc
 fn go_package(module: &Path) -> Result<PathBuf> {
     let mut open = vec![module.to_path_buf()];
     while let Some(folder) = open.pop() {
-        for path in files::sorted(&folder)? {
+        for path in files::sorted_entries(&folder)? {
             if path.is_dir() {
                 open.push(path);
             } else if path.file_name().is_some_and(|name| name == "provider.go") {
@@ -207,8 +207,8 @@ fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-fn with_extension(folder: &Path, extension: &str) -> Result<Vec<PathBuf>> {
-    let mut paths = files::sorted(folder)?;
+fn files_with_extension(folder: &Path, extension: &str) -> Result<Vec<PathBuf>> {
+    let mut paths = files::sorted_entries(folder)?;
     paths.retain(|path| path.extension().is_some_and(|found| found == extension));
     Ok(paths)
 }
@@ -220,8 +220,8 @@ mod tests {
     #[test]
     fn go_error_includes_source_line() {
         let text = "package types\n\tDays: pulumi.String(\"soon\"),\n";
-        let said = with_line("vet: types/days.go:2:9: cannot use it", Path::new("/x/days.go"), text);
+        let said = with_source_line("vet: types/days.go:2:9: cannot use it", Path::new("/x/days.go"), text);
         assert_eq!(said, "vet: types/days.go:2:9: cannot use it (Days: pulumi.String(\"soon\"),)");
-        assert_eq!(with_line("no place", Path::new("days.go"), text), "no place ()");
+        assert_eq!(with_source_line("no place", Path::new("days.go"), text), "no place ()");
     }
 }

@@ -19,7 +19,7 @@ pub struct Job {
 }
 
 /// A finished job.
-pub struct Finished {
+pub struct FinishedJob {
     pub name: String,
     pub duration: Duration,
     /// An error includes the job's output.
@@ -31,14 +31,14 @@ impl Job {
         Self { name: name.to_owned(), command }
     }
 
-    fn run(mut self) -> Finished {
+    fn run(mut self) -> FinishedJob {
         println!("-- started {}", self.name);
         let started = Instant::now();
         let result = self.output().map(|output| println!("-- passed {}\n{output}", self.name));
         if result.is_err() {
             println!("-- FAILED {} (output follows at the end)", self.name);
         }
-        Finished { name: self.name, duration: started.elapsed(), result }
+        FinishedJob { name: self.name, duration: started.elapsed(), result }
     }
 
     /// Runs the command and returns its output without the lines of passed tests.
@@ -57,7 +57,7 @@ impl Job {
 }
 
 /// Starts the jobs in order. A failure does not stop the remaining jobs.
-pub fn run(jobs: Vec<Job>) -> Vec<Finished> {
+pub fn run(jobs: Vec<Job>) -> Vec<FinishedJob> {
     let queue = Mutex::new(jobs.into_iter());
     let next = || queue.lock().next();
     thread::scope(|scope| {

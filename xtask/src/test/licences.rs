@@ -25,7 +25,7 @@ pub fn check(project: &Project) -> Result<()> {
     let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
     let policy = Policy::parse(&text).with_context(|| path.display().to_string())?;
     let packages = dependencies::packages(project, &["--workspace", "--edges", "normal,build,dev"])?;
-    let offences: BTreeSet<String> = packages.iter().flat_map(|package| offences(&policy, package)).collect();
+    let offences: BTreeSet<String> = packages.iter().flat_map(|package| violations(&policy, package)).collect();
     if !offences.is_empty() {
         let list: Vec<String> = offences.into_iter().collect();
         bail!("against deny.toml:\n  {}", list.join("\n  "));
@@ -68,7 +68,7 @@ impl Policy {
     }
 }
 
-fn offences(policy: &Policy, package: &Value) -> Vec<String> {
+fn violations(policy: &Policy, package: &Value) -> Vec<String> {
     let text = |key: &str| package[key].as_str().unwrap_or_default();
     let (name, version, licence) = (text("name"), text("version"), text("license"));
     let mut found = Vec::new();
@@ -110,30 +110,30 @@ mod tests {
         Policy::parse(text).unwrap()
     }
 
-    fn offences_of(name: &str, licence: &str, source: Option<&str>) -> Vec<String> {
-        offences(&policy(), &json!({ "name": name, "version": "1.0.0", "license": licence, "source": source }))
+    fn violations_for(name: &str, licence: &str, source: Option<&str>) -> Vec<String> {
+        violations(&policy(), &json!({ "name": name, "version": "1.0.0", "license": licence, "source": source }))
     }
 
     #[test]
     fn expressions_are_evaluated() {
-        assert!(offences_of("a", "MIT OR GPL-3.0-only", None).is_empty());
-        assert!(offences_of("a", "MIT/Apache-2.0", None).is_empty());
-        assert!(offences_of("a", "Apache-2.0 WITH LLVM-exception", None).is_empty());
-        assert_eq!(offences_of("a", "MIT AND GPL-3.0-only", None).len(), 1);
-        assert_eq!(offences_of("a", "", None).len(), 1);
+        assert!(violations_for("a", "MIT OR GPL-3.0-only", None).is_empty());
+        assert!(violations_for("a", "MIT/Apache-2.0", None).is_empty());
+        assert!(violations_for("a", "Apache-2.0 WITH LLVM-exception", None).is_empty());
+        assert_eq!(violations_for("a", "MIT AND GPL-3.0-only", None).len(), 1);
+        assert_eq!(violations_for("a", "", None).len(), 1);
     }
 
     #[test]
     fn exception_applies_to_one_package() {
-        assert!(offences_of("special", "CC0-1.0", None).is_empty());
-        assert_eq!(offences_of("other", "CC0-1.0", None), ["other 1.0.0 has the licence CC0-1.0"]);
+        assert!(violations_for("special", "CC0-1.0", None).is_empty());
+        assert_eq!(violations_for("other", "CC0-1.0", None), ["other 1.0.0 has the licence CC0-1.0"]);
     }
 
     #[test]
     fn checks_bans_and_sources() {
-        assert_eq!(offences_of("openssl-sys", "MIT", None), ["openssl-sys 1.0.0 is banned"]);
-        assert!(offences_of("a", "MIT", Some("registry+https://registry.example/index")).is_empty());
-        let from_git = offences_of("a", "MIT", Some("git+https://git.example/a#0123"));
+        assert_eq!(violations_for("openssl-sys", "MIT", None), ["openssl-sys 1.0.0 is banned"]);
+        assert!(violations_for("a", "MIT", Some("registry+https://registry.example/index")).is_empty());
+        let from_git = violations_for("a", "MIT", Some("git+https://git.example/a#0123"));
         assert_eq!(from_git, ["a 1.0.0 comes from git+https://git.example/a#0123"]);
     }
 }

@@ -15,9 +15,9 @@ pub fn check(project: &Project) -> Result<()> {
     let mut count = 0;
     for page in &pages {
         let text = read(page)?;
-        for link in links(&text).into_iter().filter(|link| is_ours(link)) {
+        for link in links(&text).into_iter().filter(|link| is_internal(link)) {
             count += 1;
-            if let Some(reason) = fault(page, &text, &link)? {
+            if let Some(reason) = link_error(page, &text, &link)? {
                 let page = page.strip_prefix(project.root()).unwrap_or(page);
                 broken.push(format!("{}: {link}: {reason}", page.display()));
             }
@@ -35,12 +35,12 @@ fn read(path: &Path) -> Result<String> {
 }
 
 /// Whether a link stays within the project.
-fn is_ours(link: &str) -> bool {
+fn is_internal(link: &str) -> bool {
     !link.contains("://") && !link.starts_with("mailto:")
 }
 
 /// The reason that a link is broken, if any.
-fn fault(page: &Path, text: &str, link: &str) -> Result<Option<String>> {
+fn link_error(page: &Path, text: &str, link: &str) -> Result<Option<String>> {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let target: PathBuf = match file {
         "" => page.to_path_buf(),
@@ -121,7 +121,7 @@ mod tests {
         let page = folder.path().join("page.md");
         std::fs::write(folder.path().join("other.md"), "# Title\n").unwrap();
         let text = "# Here\n";
-        let fault = |link: &str| fault(&page, text, link).unwrap();
+        let fault = |link: &str| link_error(&page, text, link).unwrap();
         std::fs::write(&page, text).unwrap();
         for good in ["other.md", "other.md#title", "#here", "page.md#here", "."] {
             assert_eq!(fault(good), None, "{good}");
@@ -129,6 +129,6 @@ mod tests {
         assert_eq!(fault("none.md").unwrap(), "file not found");
         assert_eq!(fault("other.md#here").unwrap(), "heading not found");
         assert_eq!(fault("#title").unwrap(), "heading not found");
-        assert!(!is_ours("https://example.com/a.md") && is_ours("a.md"));
+        assert!(!is_internal("https://example.com/a.md") && is_internal("a.md"));
     }
 }

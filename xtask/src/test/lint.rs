@@ -94,7 +94,7 @@ mod tests {
     #[test]
     fn lints_unlisted_files_and_rejects_stale_entries() {
         let folder = tempfile::tempdir().unwrap();
-        let project = Project::at(folder.path());
+        let project = Project::with_root(folder.path());
         for name in ["old.py", "new.py", "new.sh", "new.go", "notes.txt"] {
             std::fs::write(project.path(name), "").unwrap();
         }

@@ -12,7 +12,7 @@ use crate::{files, process};
 const PROJECTS: [&str; 2] = ["script-sdk", "examples"];
 
 /// Node programs. Deno checks only their formatting; the tests that run them also compile them.
-const FOR_NODE: [&str; 4] = [
+const NODE_PROGRAMS: [&str; 4] = [
     "tests/languages",
     "tests/real/benchmark/programs",
     "tests/real/harness/inline_host.ts",
@@ -20,15 +20,16 @@ const FOR_NODE: [&str; 4] = [
 ];
 
 /// The suffix of scripts with intentional syntax errors.
-const WRONG_ON_PURPOSE: &str = ".wrong.ts";
+const INVALID_SCRIPT_SUFFIX: &str = ".wrong.ts";
 
 /// Formatting, lints and types of every script.
 pub fn check(project: &Project, deno: &Path) -> Result<()> {
-    let mut scripts = files::find(project.root(), &|name| name.ends_with(".ts") && !name.ends_with(WRONG_ON_PURPOSE))?;
+    let mut scripts =
+        files::find(project.root(), &|name| name.ends_with(".ts") && !name.ends_with(INVALID_SCRIPT_SUFFIX))?;
     scripts.retain(|script| PROJECTS.iter().all(|folder| !script.starts_with(project.path(folder))));
     for check in [&["fmt", "--check"][..], &["lint"], &["check"]] {
         let for_deno = |script: &&PathBuf| {
-            check.first() == Some(&"fmt") || FOR_NODE.iter().all(|path| !script.starts_with(project.path(path)))
+            check.first() == Some(&"fmt") || NODE_PROGRAMS.iter().all(|path| !script.starts_with(project.path(path)))
         };
         let mut command = Command::new(deno);
         command

@@ -29,7 +29,7 @@ impl CondaProgram {
         let plain = format!("{}{}", self.executable, std::env::consts::EXE_SUFFIX);
         let versioned = format!("{}_v{}", self.executable, self.version);
         let found = files::find(prefix.path(), &|name| name == plain || name.starts_with(&versioned))?;
-        store.keep(recipe, found.first().with_context(|| format!("{} does not contain {plain}", self.spec()))?)
+        store.commit(recipe, found.first().with_context(|| format!("{} does not contain {plain}", self.spec()))?)
     }
 
     fn spec(&self) -> String {

@@ -21,7 +21,7 @@ const SOURCES: [(&str, Fetch); 2] =
     [("downloaded from PyPI", from_pypi), ("downloaded from npm", |work| from_npm(work, VERSION_ON_NPM))];
 
 /// Finds Deno 2 on PATH and resolves its real path. A version manager's shim adds 0.2 s to every start.
-pub fn on_path() -> Option<(PathBuf, String)> {
+pub fn system_deno() -> Option<(PathBuf, String)> {
     let shim = process::find_on_path("deno")?;
     let mut ask = Command::new(shim);
     ask.args(["eval", "--no-config", "console.log(Deno.execPath()); console.log(Deno.version.deno)"]);
@@ -52,7 +52,7 @@ pub fn download_oldest(store: &Store, recipe: &Recipe) -> Result<PathBuf> {
     let work = store.work_folder()?;
     let binary = from_npm(work.path(), OLDEST_VERSION)?;
     check(&binary)?;
-    store.keep(recipe, &binary)
+    store.commit(recipe, &binary)
 }
 
 /// Downloads Deno with pip or npm, and returns the source.
@@ -61,7 +61,7 @@ pub fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, PathBuf
     for (how, fetch) in SOURCES {
         let work = store.work_folder()?;
         match fetch(work.path()).and_then(|binary| check(&binary).map(|()| binary)) {
-            Ok(binary) => return Ok((how, store.keep(recipe, &binary)?)),
+            Ok(binary) => return Ok((how, store.commit(recipe, &binary)?)),
             Err(failure) => failures.push(format!("{how}: no: {failure:#}")),
         }
     }
@@ -70,7 +70,7 @@ pub fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, PathBuf
 
 /// The wheel contains the binary as a script. Python unpacks it, so no other tool is needed.
 fn from_pypi(work: &Path) -> Result<PathBuf> {
-    let python = python::on_path()?;
+    let python = python::system_interpreter()?;
     let mut download = Command::new(&python);
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary", ":all:", "--dest"]);
     process::capture(download.arg(work).arg(format!("deno=={VERSION_ON_PYPI}")))?.success()?;
@@ -79,7 +79,7 @@ fn from_pypi(work: &Path) -> Result<PathBuf> {
     let mut unpack = Command::new(&python);
     process::capture(unpack.args(["-m", "zipfile", "-e"]).arg(wheel).arg(work))?.success()?;
     let scripts = work.join(format!("deno-{VERSION_ON_PYPI}.data")).join("scripts");
-    only_existing(scripts.join(format!("deno{}", std::env::consts::EXE_SUFFIX)))
+    ensure_exists(scripts.join(format!("deno{}", std::env::consts::EXE_SUFFIX)))
 }
 
 /// The package `deno` is a shim in JavaScript; npm picks the optional package with this platform's binary beside it.
@@ -109,6 +109,6 @@ fn files(folder: &Path) -> Result<impl Iterator<Item = PathBuf> + use<>> {
     Ok(entries.filter_map(|entry| entry.ok().map(|entry| entry.path())))
 }
 
-fn only_existing(file: PathBuf) -> Result<PathBuf> {
+fn ensure_exists(file: PathBuf) -> Result<PathBuf> {
     if file.is_file() { Ok(file) } else { bail!("the package has no file {}", file.display()) }
 }

@@ -174,7 +174,7 @@ pub fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recipe) -> R
     build.args(["-mod=readonly", "-ldflags", &linker_flags, "-o"]).arg(&binary).arg(program.package);
     // A user's go.work would add other modules.
     process::run(build.env("GOWORK", "off"))?;
-    store.keep(recipe, &binary)
+    store.commit(recipe, &binary)
 }
 
 /// The version in a `require` line, within a block or alone.

@@ -14,11 +14,11 @@ use crate::project::Project;
 const FOLDER: &str = "languages";
 
 /// The manifests and lock files.
-const PINNED: [&str; 3] = ["package.json", "package-lock.json", "requirements.txt"];
+const PINNED_FILES: [&str; 3] = ["package.json", "package-lock.json", "requirements.txt"];
 
 pub fn recipe(project: &Project, store: &Store) -> Result<Recipe> {
     let mut digest = Sha256::new();
-    for file in PINNED {
+    for file in PINNED_FILES {
         let path = source(project, file);
         digest.update(std::fs::read(&path).with_context(|| format!("failed to read {}", path.display()))?);
         digest.update([0]);
@@ -30,7 +30,7 @@ pub fn recipe(project: &Project, store: &Store) -> Result<Recipe> {
 pub fn install(project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
     store.create_environment(recipe, FOLDER, |folder| {
         std::fs::create_dir_all(folder)?;
-        for file in PINNED {
+        for file in PINNED_FILES {
             std::fs::copy(source(project, file), folder.join(file)).context("failed to copy a lock file")?;
         }
         install_npm(folder)?;
@@ -46,7 +46,7 @@ fn install_npm(folder: &Path) -> Result<()> {
 }
 
 fn install_python(folder: &Path) -> Result<()> {
-    process::run(Command::new(python::on_path()?).args(["-m", "venv", "venv"]).current_dir(folder))?;
+    process::run(Command::new(python::system_interpreter()?).args(["-m", "venv", "venv"]).current_dir(folder))?;
     let interpreter = store::executable("venv", if cfg!(windows) { "Scripts/python" } else { "bin/python" });
     let mut install = Command::new(folder.join(interpreter));
     install.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--require-hashes"]);

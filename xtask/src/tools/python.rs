@@ -33,11 +33,11 @@ impl Environment {
     /// Creates the environment unless it is up to date, and returns its interpreter.
     pub fn install(&self, project: &Project, store: &Store) -> Result<PathBuf> {
         let recipe = self.recipe(project, store)?;
-        if let Some(interpreter) = store.kept(&recipe) {
+        if let Some(interpreter) = store.cached(&recipe) {
             return Ok(interpreter);
         }
         store.create_environment(&recipe, self.folder, |prefix| {
-            process::capture(Command::new(on_path()?).args(["-m", "venv"]).arg(prefix))?.success()?;
+            process::capture(Command::new(system_interpreter()?).args(["-m", "venv"]).arg(prefix))?.success()?;
             let mut pip = Command::new(store.destination(&recipe));
             pip.args(["-m", "pip", "install", "--quiet", "--no-compile", "--requirement"]);
             let installed = process::capture(pip.arg(project.path(self.requirements)))?.success();
@@ -47,6 +47,6 @@ impl Environment {
 }
 
 /// The user's interpreter.
-pub fn on_path() -> Result<PathBuf> {
+pub fn system_interpreter() -> Result<PathBuf> {
     ["python3", "python"].into_iter().find_map(process::find_on_path).context("Python is not on PATH")
 }

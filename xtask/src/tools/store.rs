@@ -34,7 +34,7 @@ impl Store {
     /// Opens the folder, creating it when absent.
     pub fn open(project: &Project) -> Result<Self> {
         let store = Self { root: project.path(".tools") };
-        for folder in [store.bin(), store.stamps(), store.aside()] {
+        for folder in [store.bin(), store.stamps(), store.staging_dir()] {
             std::fs::create_dir_all(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
         }
         Ok(store)
@@ -50,7 +50,7 @@ impl Store {
     }
 
     /// The staging directory. It is on the same file system, so that renames are atomic.
-    fn aside(&self) -> PathBuf {
+    fn staging_dir(&self) -> PathBuf {
         self.root.join("aside")
     }
 
@@ -69,7 +69,7 @@ impl Store {
     }
 
     /// The installed program, if it matches the recipe.
-    pub fn kept(&self, recipe: &Recipe) -> Option<PathBuf> {
+    pub fn cached(&self, recipe: &Recipe) -> Option<PathBuf> {
         let program = self.destination(recipe);
         let stamp = std::fs::read_to_string(self.stamp(recipe)).ok()?;
         (stamp == recipe.fingerprint && program.exists()).then_some(program)
@@ -77,13 +77,13 @@ impl Store {
 
     /// A temporary staging directory.
     pub fn work_folder(&self) -> Result<TempDir> {
-        tempfile::tempdir_in(self.aside())
-            .with_context(|| format!("failed to create a folder in {}", self.aside().display()))
+        tempfile::tempdir_in(self.staging_dir())
+            .with_context(|| format!("failed to create a folder in {}", self.staging_dir().display()))
     }
 
     /// Moves a finished program to its destination.
-    pub fn keep(&self, recipe: &Recipe, finished: &Path) -> Result<PathBuf> {
-        self.stamped(recipe, || {
+    pub fn commit(&self, recipe: &Recipe, finished: &Path) -> Result<PathBuf> {
+        self.install_with_stamp(recipe, || {
             let program = self.destination(recipe);
             make_executable(finished)?;
             std::fs::create_dir_all(program.parent().unwrap_or(&self.root))?;
@@ -104,7 +104,7 @@ impl Store {
         folder: &str,
         create: impl FnOnce(&Path) -> Result<()>,
     ) -> Result<PathBuf> {
-        self.stamped(recipe, || {
+        self.install_with_stamp(recipe, || {
             let prefix = self.root.join(folder);
             if prefix.exists() {
                 std::fs::remove_dir_all(&prefix)?;
@@ -114,7 +114,7 @@ impl Store {
     }
 
     /// Clears the stamp first and writes it last, so an interrupted installation never counts as complete.
-    fn stamped(&self, recipe: &Recipe, install: impl FnOnce() -> Result<()>) -> Result<PathBuf> {
+    fn install_with_stamp(&self, recipe: &Recipe, install: impl FnOnce() -> Result<()>) -> Result<PathBuf> {
         let (destination, stamp) = (self.destination(recipe), self.stamp(recipe));
         let write =
             |text: &str| std::fs::write(&stamp, text).with_context(|| format!("failed to write {}", stamp.display()));
@@ -161,31 +161,31 @@ mod tests {
     #[test]
     fn caches_program_until_recipe_changes() {
         let folder = tempfile::tempdir().unwrap();
-        let store = Store::open(&Project::at(folder.path())).unwrap();
-        assert!(store.kept(&recipe("a")).is_none());
+        let store = Store::open(&Project::with_root(folder.path())).unwrap();
+        assert!(store.cached(&recipe("a")).is_none());
         for fingerprint in ["a", "b"] {
             let work = store.work_folder().unwrap();
             std::fs::write(work.path().join("tool"), fingerprint).unwrap();
-            store.keep(&recipe(fingerprint), &work.path().join("tool")).unwrap();
-            let kept = store.kept(&recipe(fingerprint)).unwrap();
+            store.commit(&recipe(fingerprint), &work.path().join("tool")).unwrap();
+            let kept = store.cached(&recipe(fingerprint)).unwrap();
             assert_eq!(std::fs::read_to_string(kept).unwrap(), fingerprint);
         }
-        assert!(store.kept(&recipe("a")).is_none());
+        assert!(store.cached(&recipe("a")).is_none());
         std::fs::remove_file(store.destination(&recipe("b"))).unwrap();
-        assert!(store.kept(&recipe("b")).is_none(), "a stamp alone is not enough");
+        assert!(store.cached(&recipe("b")).is_none(), "a stamp alone is not enough");
     }
 
     #[test]
     fn failed_installation_invalidates_environment() {
         let folder = tempfile::tempdir().unwrap();
-        let store = Store::open(&Project::at(folder.path())).unwrap();
+        let store = Store::open(&Project::with_root(folder.path())).unwrap();
         let recipe = store.environment_recipe("env", "env".into(), "pins");
         let create = |prefix: &Path| Ok(std::fs::create_dir(prefix)?);
         let installed = store.create_environment(&recipe, "env", create).unwrap();
-        assert_eq!(store.kept(&recipe), Some(installed));
+        assert_eq!(store.cached(&recipe), Some(installed));
 
         let failed = store.create_environment(&recipe, "env", |prefix| create(prefix).and_then(|()| bail!("offline")));
         assert_eq!(failed.unwrap_err().root_cause().to_string(), "offline");
-        assert_eq!(store.kept(&recipe), None);
+        assert_eq!(store.cached(&recipe), None);
     }
 }

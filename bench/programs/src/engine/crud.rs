@@ -69,7 +69,7 @@ impl Resource {
         Self { name, urn, created: OnceLock::new() }
     }
 
-    fn created(&self) -> Result<(String, Struct)> {
+    fn created_state(&self) -> Result<(String, Struct)> {
         self.created.get().cloned().context("the resource was not created")
     }
 
@@ -90,7 +90,7 @@ impl Resource {
     }
 
     async fn diff(&self, mut client: Client) -> Result<()> {
-        let (id, olds) = self.created()?;
+        let (id, olds) = self.created_state()?;
         let request = request!(self, DiffRequest { id, olds: Some(olds), news: inputs(8), old_inputs: inputs(7) });
         let response = client.diff(request).await?.into_inner();
         ensure!(response.changes() == DiffChanges::DiffSome, "Diff reported no changes");
@@ -98,7 +98,7 @@ impl Resource {
     }
 
     async fn read(&self, mut client: Client) -> Result<()> {
-        let (id, outputs) = self.created()?;
+        let (id, outputs) = self.created_state()?;
         let request = request!(self, ReadRequest { id, properties: Some(outputs), inputs: inputs(7) });
         let response = client.read(request).await?.into_inner();
         ensure!(!response.id.is_empty(), "the resource was not found");
@@ -106,7 +106,7 @@ impl Resource {
     }
 
     async fn update(&self, mut client: Client) -> Result<()> {
-        let (id, olds) = self.created()?;
+        let (id, olds) = self.created_state()?;
         let request = request!(self, UpdateRequest { id, olds: Some(olds), news: inputs(8), old_inputs: inputs(7) });
         let outputs = client.update(request).await?.into_inner().properties.unwrap_or_default();
         ensure!(outputs.fields.get("day") == Some(&9.0_f64.into()), "the offset was not updated: {outputs:?}");
@@ -114,7 +114,7 @@ impl Resource {
     }
 
     async fn delete(&self, mut client: Client) -> Result<()> {
-        let (id, outputs) = self.created()?;
+        let (id, outputs) = self.created_state()?;
         let request = request!(self, DeleteRequest { id, properties: Some(outputs), old_inputs: inputs(7) });
         client.delete(request).await?;
         Ok(())

@@ -11,10 +11,10 @@ use crate::wire::GetSchemaRequest;
 use crate::wire::parameterize_request::{Parameters, ParametersValue};
 
 /// The wait before a measurement, so that it includes background work such as writing a cache.
-const SETTLE: Duration = Duration::from_millis(300);
+const SETTLE_DELAY: Duration = Duration::from_millis(300);
 
 pub async fn idle(plugin: &Plugin) -> Result<Value> {
-    tokio::time::sleep(SETTLE).await;
+    tokio::time::sleep(SETTLE_DELAY).await;
     let memory = plugin.process.tree().into_iter().map(Process::resident_mib).sum::<Result<f64>>()?;
     Ok(json!({ "elapsed_ms": plugin.startup.as_secs_f64() * 1e3, "resident_mib": memory }))
 }
@@ -42,7 +42,7 @@ pub async fn get_schema(plugin: &mut Plugin, provider: &str) -> Result<Value> {
 
 /// The usage of the plugin and of its provider since they started.
 async fn usage(plugin: &Plugin, elapsed: Duration) -> Result<Value> {
-    tokio::time::sleep(SETTLE).await;
+    tokio::time::sleep(SETTLE_DELAY).await;
     let read = |process: Process| {
         anyhow::Ok(json!({ "cpu_s": process.cpu()?.as_secs_f64(), "peak_mib": process.peak_mib()? }))
     };

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use clap::Parser;
-use denobridge_bench_programs::load::{self, Measured};
+use denobridge_bench_programs::load::{self, Measurement};
 use serde_json::{Value, json};
 
 use crate::plugin::Plugin;
@@ -68,7 +68,7 @@ async fn measure(provider: &Path, calls: usize) -> Result<(Vec<(String, f64)>, P
     Ok((metrics, requests::normalize(schema)))
 }
 
-async fn call(plugin: &Plugin, calls: usize) -> Result<[(&'static str, Measured); 3]> {
+async fn call(plugin: &Plugin, calls: usize) -> Result<[(&'static str, Measurement); 3]> {
     let Plugin { process, client, .. } = plugin;
     Ok([
         ("read", load::run(*process, client, calls, PARALLEL_READS, requests::read).await?),

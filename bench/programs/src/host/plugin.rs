@@ -58,14 +58,14 @@ impl Plugin {
 
     pub async fn schema(&mut self) -> Result<Response> {
         let schema = self.client.get_provider_schema(Request {}).await?.into_inner();
-        requests::no_errors(&schema.diagnostics)?;
+        requests::ensure_no_errors(&schema.diagnostics)?;
         Ok(schema)
     }
 
     /// Sends an empty configuration.
     pub async fn configure(&mut self) -> Result<()> {
         let response = self.client.configure_provider(requests::configure()).await?.into_inner();
-        requests::no_errors(&response.diagnostics)
+        requests::ensure_no_errors(&response.diagnostics)
     }
 
     pub async fn kill(mut self) -> Result<()> {

@@ -22,7 +22,7 @@ fn value(encoded: &[u8]) -> Option<DynamicValue> {
 }
 
 /// Fails with the first error.
-pub fn no_errors(diagnostics: &[Diagnostic]) -> Result<()> {
+pub fn ensure_no_errors(diagnostics: &[Diagnostic]) -> Result<()> {
     let error = diagnostics.iter().find(|diagnostic| diagnostic.severity() == diagnostic::Severity::Error);
     if let Some(error) = error {
         bail!("{}: {}", error.summary, error.detail);
@@ -49,7 +49,7 @@ pub async fn plan(mut client: Client, _: usize) -> Result<()> {
         ..Default::default()
     };
     let response = client.plan_resource_change(request).await?.into_inner();
-    no_errors(&response.diagnostics)?;
+    ensure_no_errors(&response.diagnostics)?;
     ensure!(response.planned_state == value(EMPTY), "unexpected plan: {:?}", response.planned_state);
     Ok(())
 }
@@ -64,27 +64,27 @@ pub async fn apply(mut client: Client, _: usize) -> Result<()> {
         ..Default::default()
     };
     let response = client.apply_resource_change(request).await?.into_inner();
-    no_errors(&response.diagnostics)?;
+    ensure_no_errors(&response.diagnostics)?;
     ensure!(response.new_state == value(EMPTY), "unexpected state after apply: {:?}", response.new_state);
     Ok(())
 }
 
 /// Reads a resource whose name and type depend on `number`.
 pub async fn read(mut client: Client, number: usize) -> Result<()> {
-    let state = value(&thing(&format!("thing-{number}")));
+    let state = value(&encode_thing(&format!("thing-{number}")));
     let request = read_resource::Request {
         type_name: format!("bench_thing_{:03}", number % THING_TYPES),
         current_state: state.clone(),
         ..Default::default()
     };
     let response = client.read_resource(request).await?.into_inner();
-    no_errors(&response.diagnostics)?;
+    ensure_no_errors(&response.diagnostics)?;
     ensure!(response.new_state == state, "unexpected state after read: {:?}", response.new_state);
     Ok(())
 }
 
 /// Encodes the state of a `bench_thing_*` resource in MessagePack, with sorted attributes.
-fn thing(name: &str) -> Vec<u8> {
+fn encode_thing(name: &str) -> Vec<u8> {
     let mut out = vec![0x80 | 9];
     let text = |out: &mut Vec<u8>, text: &str| {
         // The fixstr format holds up to 31 bytes, which is enough here.

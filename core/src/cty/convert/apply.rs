@@ -1,37 +1,39 @@
-//! Conversion of a value for which [`super::convertible`] has found a conversion.
+//! Conversion of a value for which [`super::is_convertible`] has found a conversion.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Mode, convert, convertible, dynamic, element_type, mismatch, primitive};
-use crate::cty::failure::Failure;
+use super::{Mode, convert, dynamic, element_type, is_convertible, mismatch, primitive};
+use crate::cty::error::TraversalError;
 use crate::cty::{ObjectType, PathStep, Type, Value, ValueKind, unify};
 
 /// Converts a value to `wanted`. `given` is its declared type, which is dynamic for elements of a dynamic collection.
-pub(super) fn apply(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, Failure> {
+pub(super) fn apply(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, TraversalError> {
     if given == wanted || *wanted == Type::Dynamic {
         return Ok(value.clone());
     }
     let converted = match dynamic::convert(value, wanted) {
         Some(converted) => converted,
-        None => known(value, given, wanted, mode)?,
+        None => convert_known(value, given, wanted, mode)?,
     };
     Ok(converted.with_marks(value.marks()))
 }
 
-fn known(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, Failure> {
+fn convert_known(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, TraversalError> {
     match (value.kind(), given, wanted) {
         // The concrete type is only available from the value.
         (_, Type::Dynamic, _) => convert(value, wanted).map_err(|error| {
             let steps = error.path.steps().iter().rev().cloned();
-            steps.fold(Failure::new(error.message), Failure::within)
+            steps.fold(TraversalError::new(error.message), TraversalError::with_parent)
         }),
         (ValueKind::Object(attributes), Type::Object(given), Type::Object(wanted)) => {
             object_to_object(attributes, given, wanted, mode)
         }
         (ValueKind::Tuple(items), Type::Tuple(given), Type::Tuple(wanted)) => {
             let pairs = given.iter().zip(wanted.iter());
-            Ok(Value::tuple(each(items.iter().zip(pairs), |item, (given, wanted)| apply(item, given, wanted, mode))?))
+            Ok(Value::tuple(convert_each(items.iter().zip(pairs), |item, (given, wanted)| {
+                apply(item, given, wanted, mode)
+            })?))
         }
         (ValueKind::Tuple(items), Type::Tuple(types), Type::List(_) | Type::Set(_)) => {
             tuple_to_collection(items, types, wanted, mode)
@@ -49,10 +51,10 @@ fn known(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value
 }
 
 /// Converts items one by one; a failure names the position.
-fn each<'v, T>(
+fn convert_each<'v, T>(
     items: impl Iterator<Item = (&'v Value, T)>,
-    convert: impl Fn(&Value, T) -> Result<Value, Failure>,
-) -> Result<Vec<Value>, Failure> {
+    convert: impl Fn(&Value, T) -> Result<Value, TraversalError>,
+) -> Result<Vec<Value>, TraversalError> {
     items
         .enumerate()
         .map(|(index, (item, types))| convert(item, types).map_err(|failure| failure.at_index(index)))
@@ -64,12 +66,12 @@ fn object_to_object(
     given: &ObjectType,
     wanted: &ObjectType,
     mode: Mode,
-) -> Result<Value, Failure> {
+) -> Result<Value, TraversalError> {
     let mut converted = BTreeMap::new();
     for (name, wanted) in &wanted.attributes {
         let value = match (attributes.get(name), given.attributes.get(name)) {
             (Some(value), Some(given)) => apply(value, given, wanted, mode)
-                .map_err(|failure| failure.within(PathStep::Attribute(Arc::clone(name))))?,
+                .map_err(|failure| failure.with_parent(PathStep::Attribute(Arc::clone(name))))?,
             // Only optional attributes may be absent.
             _ => Value::null(wanted.without_optional()),
         };
@@ -78,22 +80,27 @@ fn object_to_object(
     Ok(ValueKind::Object(Arc::new(converted)).into())
 }
 
-fn tuple_to_collection(items: &[Value], types: &[Type], wanted: &Type, mode: Mode) -> Result<Value, Failure> {
+fn tuple_to_collection(items: &[Value], types: &[Type], wanted: &Type, mode: Mode) -> Result<Value, TraversalError> {
     let is_set = matches!(wanted, Type::Set(_));
     let wanted = wanted.element().unwrap_or(&Type::Dynamic);
     if types.is_empty() {
-        return Ok(collection(is_set, wanted.without_optional(), Vec::new()));
+        return Ok(new_collection(is_set, wanted.without_optional(), Vec::new()));
     }
     let element = element_type(types.iter(), wanted, mode, true)
-        .ok_or_else(|| Failure::new("cannot find a common base type for all elements"))?;
-    let mut items = each(items.iter().zip(types), |item, given| apply(item, given, &element, mode))?;
+        .ok_or_else(|| TraversalError::new("cannot find a common base type for all elements"))?;
+    let mut items = convert_each(items.iter().zip(types), |item, given| apply(item, given, &element, mode))?;
     if !is_set {
         unify_parts(items.iter_mut(), mode)?;
     }
-    collect(is_set, items)
+    build_collection(is_set, items)
 }
 
-fn collection_to_collection(value: &Value, items: &[Value], wanted: &Type, mode: Mode) -> Result<Value, Failure> {
+fn collection_to_collection(
+    value: &Value,
+    items: &[Value],
+    wanted: &Type,
+    mode: Mode,
+) -> Result<Value, TraversalError> {
     let is_set = matches!(wanted, Type::Set(_));
     let wanted = wanted.element().unwrap_or(&Type::Dynamic);
     let given = match value.kind() {
@@ -107,21 +114,24 @@ fn collection_to_collection(value: &Value, items: &[Value], wanted: &Type, mode:
     }
     if items.is_empty() {
         let element = if *wanted == Type::Dynamic { given.clone() } else { wanted.without_optional() };
-        return Ok(collection(is_set, element, Vec::new()));
+        return Ok(new_collection(is_set, element, Vec::new()));
     }
-    collect(is_set, each(items.iter().zip(std::iter::repeat(given)), |item, given| apply(item, given, wanted, mode))?)
+    build_collection(
+        is_set,
+        convert_each(items.iter().zip(std::iter::repeat(given)), |item, given| apply(item, given, wanted, mode))?,
+    )
 }
 
-fn collection(is_set: bool, element: Type, items: Vec<Value>) -> Value {
+fn new_collection(is_set: bool, element: Type, items: Vec<Value>) -> Value {
     if is_set { Value::set(element, items) } else { Value::list(element, items) }
 }
 
 /// Builds a non-empty list or set. The element types must match.
-fn collect(is_set: bool, mut items: Vec<Value>) -> Result<Value, Failure> {
+fn build_collection(is_set: bool, mut items: Vec<Value>) -> Result<Value, TraversalError> {
     let kind = if is_set { "set" } else { "list" };
     let element = common_type(items.iter_mut())
-        .ok_or_else(|| Failure::new(format!("element types must all match for conversion to {kind}")))?;
-    Ok(collection(is_set, element, items))
+        .ok_or_else(|| TraversalError::new(format!("element types must all match for conversion to {kind}")))?;
+    Ok(new_collection(is_set, element, items))
 }
 
 /// Finds the common type and assigns it to untyped elements. Returns `None` if the types differ.
@@ -146,11 +156,11 @@ fn common_type<'v>(parts: impl Iterator<Item = &'v mut Value>) -> Option<Type> {
 }
 
 /// Converts parts to the most general type among them.
-fn unify_parts<'v>(parts: impl Iterator<Item = &'v mut Value>, mode: Mode) -> Result<(), Failure> {
+fn unify_parts<'v>(parts: impl Iterator<Item = &'v mut Value>, mode: Mode) -> Result<(), TraversalError> {
     let parts: Vec<&mut Value> = parts.collect();
     let types: Vec<Type> = parts.iter().map(|part| part.ty()).collect();
-    let unified = unify::unify_in(types.iter(), mode)
-        .ok_or_else(|| Failure::new("cannot find a common base type for all elements"))?;
+    let unified = unify::unify_iter(types.iter(), mode)
+        .ok_or_else(|| TraversalError::new("cannot find a common base type for all elements"))?;
     for (index, (part, ty)) in parts.into_iter().zip(&types).enumerate() {
         if *ty != unified {
             *part = apply(part, ty, &unified, mode).map_err(|failure| failure.at_index(index))?;
@@ -163,7 +173,12 @@ fn is_structured(ty: &Type) -> bool {
     ty.is_collection() || matches!(ty, Type::Object(_))
 }
 
-fn map_to_map(entries: &BTreeMap<Arc<str>, Value>, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, Failure> {
+fn map_to_map(
+    entries: &BTreeMap<Arc<str>, Value>,
+    given: &Type,
+    wanted: &Type,
+    mode: Mode,
+) -> Result<Value, TraversalError> {
     if entries.is_empty() {
         let element = if *wanted == Type::Dynamic { given.clone() } else { wanted.without_optional() };
         return Ok(ValueKind::Map(element, Arc::default()).into());
@@ -171,13 +186,13 @@ fn map_to_map(entries: &BTreeMap<Arc<str>, Value>, given: &Type, wanted: &Type, 
     let mut converted = BTreeMap::new();
     for (key, value) in entries {
         let value =
-            apply(value, given, wanted, mode).map_err(|failure| failure.within(PathStep::Key(Arc::clone(key))))?;
+            apply(value, given, wanted, mode).map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
         converted.insert(Arc::clone(key), value);
     }
     if is_structured(wanted) {
         unify_parts(converted.values_mut(), Mode::Safe)?;
     }
-    map(converted, "element")
+    build_map(converted, "element")
 }
 
 fn object_to_map(
@@ -185,28 +200,28 @@ fn object_to_map(
     given: &ObjectType,
     wanted: &Type,
     mode: Mode,
-) -> Result<Value, Failure> {
+) -> Result<Value, TraversalError> {
     if attributes.is_empty() {
         return Ok(ValueKind::Map(wanted.without_optional(), Arc::default()).into());
     }
     let element = element_type(given.attributes.values(), wanted, mode, false)
-        .ok_or_else(|| Failure::new("cannot find a common base type for all elements"))?;
+        .ok_or_else(|| TraversalError::new("cannot find a common base type for all elements"))?;
     let mut converted = BTreeMap::new();
     for ((name, value), given) in attributes.iter().zip(given.attributes.values()) {
-        let value =
-            apply(value, given, &element, mode).map_err(|failure| failure.within(PathStep::Key(Arc::clone(name))))?;
+        let value = apply(value, given, &element, mode)
+            .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(name))))?;
         converted.insert(Arc::clone(name), value);
     }
     if is_structured(&element) {
         unify_parts(converted.values_mut(), mode)?;
     }
-    map(converted, "attribute")
+    build_map(converted, "attribute")
 }
 
 /// Builds a non-empty map. The element types must match.
-fn map(mut entries: BTreeMap<Arc<str>, Value>, part: &str) -> Result<Value, Failure> {
+fn build_map(mut entries: BTreeMap<Arc<str>, Value>, part: &str) -> Result<Value, TraversalError> {
     let element = common_type(entries.values_mut())
-        .ok_or_else(|| Failure::new(format!("{part} types must all match for conversion to map")))?;
+        .ok_or_else(|| TraversalError::new(format!("{part} types must all match for conversion to map")))?;
     Ok(ValueKind::Map(element, Arc::new(entries)).into())
 }
 
@@ -215,15 +230,18 @@ fn map_to_object(
     given: &Type,
     wanted: &ObjectType,
     mode: Mode,
-) -> Result<Value, Failure> {
+) -> Result<Value, TraversalError> {
     let mut attributes = BTreeMap::new();
     for (key, value) in entries {
         let Some(ty) = wanted.attributes.get(key) else { continue };
-        if !convertible(given, ty, mode) {
+        if !is_convertible(given, ty, mode) {
             let reason = mismatch::message(&value.ty(), ty);
-            return Err(Failure::new(format!("map element type is incompatible with attribute {key:?}: {reason}")));
+            return Err(TraversalError::new(format!(
+                "map element type is incompatible with attribute {key:?}: {reason}"
+            )));
         }
-        let value = apply(value, given, ty, mode).map_err(|failure| failure.within(PathStep::Key(Arc::clone(key))))?;
+        let value =
+            apply(value, given, ty, mode).map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
         attributes.insert(Arc::clone(key), value);
     }
     for (name, ty) in &wanted.attributes {
@@ -231,7 +249,7 @@ fn map_to_object(
             continue;
         }
         if !wanted.optional.contains(name) {
-            return Err(Failure::new(format!("map has no element for required attribute {name:?}")));
+            return Err(TraversalError::new(format!("map has no element for required attribute {name:?}")));
         }
         attributes.insert(Arc::clone(name), Value::null(ty.without_optional()));
     }

@@ -10,21 +10,21 @@ pub(super) fn convert(value: &Value, wanted: &Type) -> Option<Value> {
     match value.kind() {
         ValueKind::Null(given) => Some(Value::null(replace_dynamic(given, &wanted))),
         ValueKind::Unknown(given, refinement) => {
-            Some(unknown(given, refinement.as_deref(), replace_dynamic(given, &wanted)))
+            Some(convert_unknown(given, refinement.as_deref(), replace_dynamic(given, &wanted)))
         }
         _ => None,
     }
 }
 
 /// Converts an unknown value, preserving the refinements that remain true.
-fn unknown(given: &Type, refinement: Option<&Refinement>, wanted: Type) -> Value {
+fn convert_unknown(given: &Type, refinement: Option<&Refinement>, wanted: Type) -> Value {
     let not_null = refinement.is_some_and(|refinement| refinement.not_null);
-    let (length_min, length_max) = lengths(given, refinement, &wanted);
+    let (length_min, length_max) = length_bounds(given, refinement, &wanted);
     Value::unknown_refined(wanted, Refinement { not_null, length_min, length_max, ..Refinement::default() })
 }
 
 /// The bounds on the length of the converted collection.
-fn lengths(given: &Type, refinement: Option<&Refinement>, wanted: &Type) -> (Option<u64>, Option<u64>) {
+fn length_bounds(given: &Type, refinement: Option<&Refinement>, wanted: &Type) -> (Option<u64>, Option<u64>) {
     let exactly = |length: usize| (Some(length as u64), Some(length as u64));
     match (given, wanted) {
         (Type::Object(object), Type::Map(_)) => exactly(object.attributes.len()),
@@ -50,7 +50,7 @@ fn replace_dynamic(given: &Type, wanted: &Type) -> Type {
     }
     let unified = |types: &mut dyn Iterator<Item = &Type>, wanted: &Type| {
         let types: Vec<&Type> = types.collect();
-        match unify::unify_in(types.iter().copied(), Mode::Unsafe) {
+        match unify::unify_iter(types.iter().copied(), Mode::Unsafe) {
             Some(unified) => replace_dynamic(&unified, wanted),
             None => wanted.clone(),
         }

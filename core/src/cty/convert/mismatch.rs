@@ -1,12 +1,12 @@
 //! Explains impossible conversions with the same messages as Terraform.
 
-use super::{Mode, convertible};
+use super::{Mode, is_convertible};
 use crate::cty::{ObjectType, Type};
 
 /// The reason. Only meaningful for types without a conversion.
 pub(super) fn message(given: &Type, wanted: &Type) -> String {
     match (given, wanted) {
-        (Type::Object(given), Type::Object(wanted)) => objects(given, wanted),
+        (Type::Object(given), Type::Object(wanted)) => object_mismatch(given, wanted),
         (Type::Tuple(_), Type::List(element)) if **element == Type::Dynamic => {
             "all list elements must have the same type".to_owned()
         }
@@ -18,11 +18,11 @@ pub(super) fn message(given: &Type, wanted: &Type) -> String {
         }
         (Type::Tuple(given), Type::List(element) | Type::Set(element)) => {
             let parts = given.iter().enumerate().map(|(index, ty)| (index.to_string(), ty));
-            parts_of_structure(parts, element)
+            element_mismatch(parts, element)
         }
         (Type::Object(given), Type::Map(element)) => {
             let parts = given.attributes.iter().map(|(name, ty)| (format!("{name:?}"), ty));
-            parts_of_structure(parts, element)
+            element_mismatch(parts, element)
         }
         (Type::List(given) | Type::Set(given), Type::List(wanted)) => {
             format!("incorrect list element type: {}", message(given, wanted))
@@ -31,15 +31,19 @@ pub(super) fn message(given: &Type, wanted: &Type) -> String {
             format!("incorrect set element type: {}", message(given, wanted))
         }
         (Type::Map(given), Type::Map(wanted)) => format!("incorrect map element type: {}", message(given, wanted)),
-        (given, wanted) if names_both(given, wanted) => {
-            format!("{} required, but have {}", name(wanted, Use::Type), name(given, Use::Type))
+        (given, wanted) if should_name_both(given, wanted) => {
+            format!(
+                "{} required, but have {}",
+                friendly_name(wanted, NameContext::Type),
+                friendly_name(given, NameContext::Type)
+            )
         }
-        (_, wanted) => format!("{} required", name(wanted, Use::Constraint)),
+        (_, wanted) => format!("{} required", friendly_name(wanted, NameContext::Constraint)),
     }
 }
 
 /// Reports missing attributes first, then the first attribute that has no conversion at all.
-fn objects(given: &ObjectType, wanted: &ObjectType) -> String {
+fn object_mismatch(given: &ObjectType, wanted: &ObjectType) -> String {
     let missing: Vec<String> = wanted
         .attributes
         .keys()
@@ -55,7 +59,7 @@ fn objects(given: &ObjectType, wanted: &ObjectType) -> String {
     let first_without = |mode: Mode| {
         wanted.attributes.iter().find_map(|(name, wanted)| {
             let given = given.attributes.get(name)?;
-            (!convertible(given, wanted, mode)).then(|| format!("attribute {name:?}: {}", message(given, wanted)))
+            (!is_convertible(given, wanted, mode)).then(|| format!("attribute {name:?}: {}", message(given, wanted)))
         })
     };
     first_without(Mode::Unsafe)
@@ -63,15 +67,15 @@ fn objects(given: &ObjectType, wanted: &ObjectType) -> String {
         .unwrap_or_else(|| "incorrect object attributes".to_owned())
 }
 
-fn parts_of_structure<'t>(mut parts: impl Iterator<Item = (String, &'t Type)>, element: &Type) -> String {
-    match parts.find(|(_, part)| !convertible(part, element, Mode::Unsafe)) {
+fn element_mismatch<'t>(mut parts: impl Iterator<Item = (String, &'t Type)>, element: &Type) -> String {
+    match parts.find(|(_, part)| !is_convertible(part, element, Mode::Unsafe)) {
         Some((place, part)) => format!("element {place}: {}", message(part, element)),
-        None => format!("all elements must be {}", name(element, Use::Constraint)),
+        None => format!("all elements must be {}", friendly_name(element, NameContext::Constraint)),
     }
 }
 
 /// Whether to name the actual type. It is omitted if another value of that type could convert.
-fn names_both(given: &Type, wanted: &Type) -> bool {
+fn should_name_both(given: &Type, wanted: &Type) -> bool {
     if given.is_collection() && wanted.is_collection() {
         return false;
     }
@@ -83,21 +87,21 @@ fn names_both(given: &Type, wanted: &Type) -> bool {
 
 /// Whether a name describes an actual type or a constraint.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Use {
+enum NameContext {
     Type,
     Constraint,
 }
 
-fn name(ty: &Type, used: Use) -> String {
+fn friendly_name(ty: &Type, used: NameContext) -> String {
     let element_name = |element: &Type| match (element, used) {
-        (Type::Dynamic, Use::Constraint) => "any single type".to_owned(),
-        (element, used) => name(element, used),
+        (Type::Dynamic, NameContext::Constraint) => "any single type".to_owned(),
+        (element, used) => friendly_name(element, used),
     };
     match ty {
         Type::String => "string".to_owned(),
         Type::Number => "number".to_owned(),
         Type::Bool => "bool".to_owned(),
-        Type::Dynamic if used == Use::Constraint => "any type".to_owned(),
+        Type::Dynamic if used == NameContext::Constraint => "any type".to_owned(),
         Type::Dynamic => "dynamic".to_owned(),
         Type::List(element) => format!("list of {}", element_name(element)),
         Type::Set(element) => format!("set of {}", element_name(element)),

@@ -16,7 +16,7 @@ pub(super) use primitive::parse_bool;
 
 /// A conversion error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{}{message}", super::msgpack::at(path))]
+#[error("{}{message}", super::msgpack::path_prefix(path))]
 pub struct ConvertError {
     /// The attribute path.
     pub path: Path,
@@ -43,7 +43,7 @@ pub fn convert(value: &Value, ty: &Type) -> Result<Value, ConvertError> {
     if given == *ty.to_value_type() {
         return Ok(value.clone());
     }
-    if !convertible(&given, ty, Mode::Unsafe) {
+    if !is_convertible(&given, ty, Mode::Unsafe) {
         return Err(ConvertError { path: Path::root(), message: mismatch::message(&given, ty) });
     }
     apply::apply(value, &given, ty, Mode::Unsafe).map_err(|failure| {
@@ -53,7 +53,7 @@ pub fn convert(value: &Value, ty: &Type) -> Result<Value, ConvertError> {
 }
 
 /// Whether values of `given` convert to `wanted`; a type converts to itself.
-pub(super) fn convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
+pub(super) fn is_convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
     if given == wanted {
         return true;
     }
@@ -66,19 +66,19 @@ pub(super) fn convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
         (Type::String, Type::Number | Type::Bool) => is_unsafe,
         (Type::Object(given), Type::Object(wanted)) => {
             wanted.attributes.iter().all(|(name, wanted_type)| match given.attributes.get(name) {
-                Some(given_type) => convertible(given_type, wanted_type, mode),
+                Some(given_type) => is_convertible(given_type, wanted_type, mode),
                 None => wanted.optional.contains(name),
             })
         }
         (Type::Tuple(given), Type::Tuple(wanted)) => {
             given.len() == wanted.len()
-                && given.iter().zip(wanted.iter()).all(|(given, wanted)| convertible(given, wanted, mode))
+                && given.iter().zip(wanted.iter()).all(|(given, wanted)| is_convertible(given, wanted, mode))
         }
         (Type::List(given), Type::List(wanted))
         | (Type::Set(given), Type::List(wanted) | Type::Set(wanted))
-        | (Type::Map(given), Type::Map(wanted)) => convertible(given, wanted, mode),
+        | (Type::Map(given), Type::Map(wanted)) => is_convertible(given, wanted, mode),
         // A set loses the order of a list.
-        (Type::List(given), Type::Set(wanted)) => is_unsafe && convertible(given, wanted, mode),
+        (Type::List(given), Type::Set(wanted)) => is_unsafe && is_convertible(given, wanted, mode),
         (Type::Tuple(given), Type::List(wanted) | Type::Set(wanted)) => {
             given.is_empty() || element_type(given.iter(), wanted, mode, true).is_some()
         }
@@ -91,7 +91,7 @@ pub(super) fn convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
                 && wanted
                     .attributes
                     .iter()
-                    .all(|(name, ty)| convertible(given, ty, mode) || wanted.optional.contains(name))
+                    .all(|(name, ty)| is_convertible(given, ty, mode) || wanted.optional.contains(name))
         }
         _ => false,
     }
@@ -106,11 +106,11 @@ fn element_type<'t>(
     settled: bool,
 ) -> Option<Type> {
     let element = match wanted {
-        Type::Dynamic => super::unify::unify_in(parts.clone(), mode)?,
+        Type::Dynamic => super::unify::unify_iter(parts.clone(), mode)?,
         wanted => wanted.clone(),
     };
     if settled && element == Type::Dynamic && parts.clone().any(|part| *part != Type::Dynamic) {
         return None;
     }
-    parts.clone().all(|part| convertible(part, &element, mode)).then_some(element)
+    parts.clone().all(|part| is_convertible(part, &element, mode)).then_some(element)
 }

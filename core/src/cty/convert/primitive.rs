@@ -1,18 +1,18 @@
 //! Conversions between strings, numbers and bools.
 
-use crate::cty::failure::Failure;
+use crate::cty::error::TraversalError;
 use crate::cty::{Number, NumberError, Type, Value, ValueKind};
 
 /// A known primitive as another primitive type.
-pub(super) fn convert(value: &Value, wanted: &Type) -> Result<Value, Failure> {
+pub(super) fn convert(value: &Value, wanted: &Type) -> Result<Value, TraversalError> {
     match (value.kind(), wanted) {
         (ValueKind::Number(number), Type::String) => Ok(Value::string(number.to_string())),
         (ValueKind::Bool(value), Type::String) => Ok(Value::string(if *value { "true" } else { "false" })),
         (ValueKind::String(text), Type::Number) => {
             let number: Result<Number, NumberError> = text.parse();
-            number.map(Value::number).map_err(|error| Failure::new(error.to_string()))
+            number.map(Value::number).map_err(|error| TraversalError::new(error.to_string()))
         }
-        (ValueKind::String(text), Type::Bool) => parse_bool(text).map(Value::bool).map_err(Failure::new),
+        (ValueKind::String(text), Type::Bool) => parse_bool(text).map(Value::bool).map_err(TraversalError::new),
         _ => Ok(value.clone()),
     }
 }

@@ -3,28 +3,28 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::read::{Numeral, Reader};
+use super::read::{RawNumber, Reader};
 use super::refinement;
-use crate::cty::failure::{Failure, too_deep};
+use crate::cty::error::{TraversalError, too_deep};
 use crate::cty::value::normalize;
 use crate::cty::{Number, NumberError, ObjectType, PathStep, Type, Value, ValueKind, canonical, type_json, utf8};
 use crate::limits::MAX_DEPTH;
 
-pub(super) fn decode(bytes: &[u8], ty: &Type) -> Result<Value, Failure> {
+pub(super) fn decode(bytes: &[u8], ty: &Type) -> Result<Value, TraversalError> {
     let ty = ty.to_value_type();
     let mut reader = Reader::new(bytes);
-    let value = value(&mut reader, &ty, MAX_DEPTH)?;
-    if reader.is_at_end() { Ok(value) } else { Err(Failure::new("unexpected trailing data after the value")) }
+    let value = read_value(&mut reader, &ty, MAX_DEPTH)?;
+    if reader.is_at_end() { Ok(value) } else { Err(TraversalError::new("unexpected trailing data after the value")) }
 }
 
 /// Decodes the attributes of an object one by one. Skips invalid ones, and stops where the data is malformed.
-pub(crate) fn valid_attributes(bytes: &[u8], object: &ObjectType) -> Vec<(Arc<str>, Value)> {
+pub(crate) fn decode_valid_attributes(bytes: &[u8], object: &ObjectType) -> Vec<(Arc<str>, Value)> {
     let mut reader = Reader::new(bytes);
     let mut valid = Vec::new();
-    for _ in 0..reader.map_length("an object is required").unwrap_or(0) {
-        let Ok(name) = reader.blob("an attribute name is required") else { break };
-        if let Some((name, ty)) = object.attributes.get_key_value(&*utf8::repaired(name))
-            && let Ok(value) = value(&mut reader.clone(), &ty.to_value_type(), MAX_DEPTH - 1)
+    for _ in 0..reader.read_map_len("an object is required").unwrap_or(0) {
+        let Ok(name) = reader.read_bytes("an attribute name is required") else { break };
+        if let Some((name, ty)) = object.attributes.get_key_value(&*utf8::decode_lossy(name))
+            && let Ok(value) = read_value(&mut reader.clone(), &ty.to_value_type(), MAX_DEPTH - 1)
         {
             valid.push((Arc::clone(name), value));
         }
@@ -36,115 +36,116 @@ pub(crate) fn valid_attributes(bytes: &[u8], object: &ObjectType) -> Vec<(Arc<st
 }
 
 /// Reads one value that nests at most `depth` levels.
-fn value(reader: &mut Reader<'_>, ty: &Type, depth: usize) -> Result<Value, Failure> {
-    if let Some(extension) = reader.extension()? {
+fn read_value(reader: &mut Reader<'_>, ty: &Type, depth: usize) -> Result<Value, TraversalError> {
+    if let Some(extension) = reader.read_extension()? {
         return refinement::decode(&extension, ty);
     }
     if reader.take_nil() {
         return Ok(Value::null(ty.clone()));
     }
     match ty {
-        Type::Bool => return reader.bool().map(Value::bool),
-        Type::Number => return number(reader).map(Value::number),
-        Type::String => return reader.blob("a string is required").map(utf8::repaired).map(Value::string),
+        Type::Bool => return reader.read_bool().map(Value::bool),
+        Type::Number => return read_number(reader).map(Value::number),
+        Type::String => return reader.read_bytes("a string is required").map(utf8::decode_lossy).map(Value::string),
         _ => {}
     }
     let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
     match ty {
         Type::List(element) => {
-            let items = elements(reader, element, "a list is required", depth)?;
+            let items = read_elements(reader, element, "a list is required", depth)?;
             Ok(canonical::list(element, items))
         }
         Type::Set(element) => {
-            let items = elements(reader, element, "a set is required", depth)?;
+            let items = read_elements(reader, element, "a set is required", depth)?;
             Ok(canonical::set(element, items))
         }
-        Type::Map(element) => map(reader, element, depth),
-        Type::Object(object) => attributes(reader, object, depth),
-        Type::Tuple(types) => tuple(reader, types, depth),
-        Type::Dynamic | Type::Bool | Type::Number | Type::String => dynamic(reader, depth),
+        Type::Map(element) => read_map(reader, element, depth),
+        Type::Object(object) => read_attributes(reader, object, depth),
+        Type::Tuple(types) => read_tuple(reader, types, depth),
+        Type::Dynamic | Type::Bool | Type::Number | Type::String => read_dynamic(reader, depth),
     }
 }
 
 /// Accepts every numeric encoding, because encoders differ.
-pub(super) fn number(reader: &mut Reader<'_>) -> Result<Number, Failure> {
-    match reader.numeral()? {
-        Numeral::Signed(value) => Ok(Number::from(value)),
-        Numeral::Unsigned(value) => Ok(Number::from(value)),
-        Numeral::Double(value) => {
-            Number::from_f64(value).ok_or_else(|| Failure::new("a finite number is required, not infinity or NaN"))
-        }
-        Numeral::Text(text) => text.parse().map_err(|error: NumberError| Failure::new(error.to_string())),
+pub(super) fn read_number(reader: &mut Reader<'_>) -> Result<Number, TraversalError> {
+    match reader.read_number()? {
+        RawNumber::Signed(value) => Ok(Number::from(value)),
+        RawNumber::Unsigned(value) => Ok(Number::from(value)),
+        RawNumber::Double(value) => Number::from_f64(value)
+            .ok_or_else(|| TraversalError::new("a finite number is required, not infinity or NaN")),
+        RawNumber::Text(text) => text.parse().map_err(|error: NumberError| TraversalError::new(error.to_string())),
     }
 }
 
-fn elements(
+fn read_elements(
     reader: &mut Reader<'_>,
     element: &Type,
     required: &'static str,
     depth: usize,
-) -> Result<Vec<Value>, Failure> {
-    let length = reader.array_length(required)?;
+) -> Result<Vec<Value>, TraversalError> {
+    let length = reader.read_array_len(required)?;
     let mut items = Vec::with_capacity(length);
     for index in 0..length {
-        items.push(value(reader, element, depth).map_err(|failure| failure.at_index(index))?);
+        items.push(read_value(reader, element, depth).map_err(|failure| failure.at_index(index))?);
     }
     Ok(items)
 }
 
-fn tuple(reader: &mut Reader<'_>, types: &[Type], depth: usize) -> Result<Value, Failure> {
-    let length = reader.array_length("a tuple is required")?;
+fn read_tuple(reader: &mut Reader<'_>, types: &[Type], depth: usize) -> Result<Value, TraversalError> {
+    let length = reader.read_array_len("a tuple is required")?;
     if length != types.len() {
-        return Err(Failure::new(format!("a tuple of length {} is required", types.len())));
+        return Err(TraversalError::new(format!("a tuple of length {} is required", types.len())));
     }
     let mut items = Vec::with_capacity(length);
     for (index, ty) in types.iter().enumerate() {
-        items.push(value(reader, ty, depth).map_err(|failure| failure.at_index(index))?);
+        items.push(read_value(reader, ty, depth).map_err(|failure| failure.at_index(index))?);
     }
     Ok(Value::tuple(items))
 }
 
-fn map(reader: &mut Reader<'_>, element: &Type, depth: usize) -> Result<Value, Failure> {
-    let length = reader.map_length("a map is required")?;
+fn read_map(reader: &mut Reader<'_>, element: &Type, depth: usize) -> Result<Value, TraversalError> {
+    let length = reader.read_map_len("a map is required")?;
     let mut entries = Vec::with_capacity(length);
     for _ in 0..length {
-        let key = normalize(&utf8::repaired(reader.blob("the keys of a map must be strings")?));
-        match value(reader, element, depth) {
+        let key = normalize(&utf8::decode_lossy(reader.read_bytes("the keys of a map must be strings")?));
+        match read_value(reader, element, depth) {
             Ok(value) => entries.push((key, value)),
-            Err(failure) => return Err(failure.within(PathStep::Key(key))),
+            Err(failure) => return Err(failure.with_parent(PathStep::Key(key))),
         }
     }
     Ok(canonical::map(element, entries))
 }
 
-fn attributes(reader: &mut Reader<'_>, object: &ObjectType, depth: usize) -> Result<Value, Failure> {
-    let length = reader.map_length("an object is required")?;
+fn read_attributes(reader: &mut Reader<'_>, object: &ObjectType, depth: usize) -> Result<Value, TraversalError> {
+    let length = reader.read_map_len("an object is required")?;
     let mut attributes = Vec::with_capacity(length);
     for _ in 0..length {
-        let given = &*utf8::repaired(reader.blob("the attribute names of an object must be strings")?);
+        let given = &*utf8::decode_lossy(reader.read_bytes("the attribute names of an object must be strings")?);
         let known = object.attributes.get_key_value(given);
         let Some((name, ty)) = known.or_else(|| object.attributes.get_key_value(&*normalize(given))) else {
-            return Err(Failure::new(format!("unsupported attribute {given:?}")));
+            return Err(TraversalError::new(format!("unsupported attribute {given:?}")));
         };
-        match value(reader, ty, depth) {
+        match read_value(reader, ty, depth) {
             Ok(value) => attributes.push((Arc::clone(name), value)),
-            Err(failure) => return Err(failure.within(PathStep::Attribute(Arc::clone(name)))),
+            Err(failure) => return Err(failure.with_parent(PathStep::Attribute(Arc::clone(name)))),
         }
     }
     let attributes: BTreeMap<Arc<str>, Value> = attributes.into_iter().collect();
     if attributes.len() < object.attributes.len() {
-        return Err(Failure::new(canonical::missing_attributes(object, |name| attributes.contains_key(name))));
+        return Err(TraversalError::new(canonical::missing_attributes_message(object, |name| {
+            attributes.contains_key(name)
+        })));
     }
     Ok(ValueKind::Object(Arc::new(attributes)).into())
 }
 
 /// Reads a dynamic value: an array of its JSON-encoded type and the value.
-fn dynamic(reader: &mut Reader<'_>, depth: usize) -> Result<Value, Failure> {
+fn read_dynamic(reader: &mut Reader<'_>, depth: usize) -> Result<Value, TraversalError> {
     const REQUIRED: &str = "invalid dynamic value: expected a [type, value] pair";
-    if reader.array_length(REQUIRED)? != 2 {
-        return Err(Failure::new(REQUIRED));
+    if reader.read_array_len(REQUIRED)? != 2 {
+        return Err(TraversalError::new(REQUIRED));
     }
-    let ty =
-        type_json::decode_within(reader.blob(REQUIRED)?, depth).map_err(|error| Failure::new(error.to_string()))?;
-    value(reader, &ty.to_value_type(), depth)
+    let ty = type_json::decode_with_depth(reader.read_bytes(REQUIRED)?, depth)
+        .map_err(|error| TraversalError::new(error.to_string()))?;
+    read_value(reader, &ty.to_value_type(), depth)
 }

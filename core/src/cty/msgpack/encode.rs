@@ -5,59 +5,60 @@ use std::sync::Arc;
 
 use super::refinement;
 use super::write::Writer;
-use crate::cty::conform::{kind_mismatch, missing_or_unsupported};
-use crate::cty::failure::{Failure, too_deep};
+use crate::cty::conform::{attribute_mismatch, kind_mismatch};
+use crate::cty::error::{TraversalError, too_deep};
 use crate::cty::{Number, ObjectType, PathStep, Type, Value, ValueKind, type_json};
 use crate::limits::MAX_DEPTH;
 
-pub(super) fn encode(value: &Value, ty: &Type) -> Result<Vec<u8>, Failure> {
+pub(super) fn encode(value: &Value, ty: &Type) -> Result<Vec<u8>, TraversalError> {
     let mut out = Writer::default();
     write(value, ty, MAX_DEPTH, &mut out)?;
     // Lengths have at most 32 bits. If the total fits, every length does.
     if u32::try_from(out.bytes.as_slice().len()).is_err() {
-        return Err(Failure::new("the encoded value exceeds the 4 GiB limit"));
+        return Err(TraversalError::new("the encoded value exceeds the 4 GiB limit"));
     }
     Ok(out.bytes.into_vec())
 }
 
 /// Writes one value that nests at most `depth` levels.
-fn write(value: &Value, ty: &Type, depth: usize, out: &mut Writer) -> Result<(), Failure> {
+fn write(value: &Value, ty: &Type, depth: usize, out: &mut Writer) -> Result<(), TraversalError> {
     if *ty == Type::Dynamic {
-        return dynamic(value, depth, out);
+        return write_dynamic(value, depth, out);
     }
     match (value.kind(), ty) {
         // A null is written the same whatever its type.
-        (ValueKind::Null(_), _) => out.nil(),
+        (ValueKind::Null(_), _) => out.write_nil(),
         (ValueKind::Unknown(unknown, bounds), ty) => {
             if *unknown != Type::Dynamic && !unknown.conforms_to(ty) {
                 return Err(kind_mismatch(value, ty));
             }
             refinement::encode(bounds.as_deref(), out);
         }
-        (ValueKind::Bool(value), Type::Bool) => out.bool(*value),
-        (ValueKind::Number(value), Type::Number) => number(value, out),
-        (ValueKind::String(text), Type::String) => out.text(text),
+        (ValueKind::Bool(value), Type::Bool) => out.write_bool(*value),
+        (ValueKind::Number(value), Type::Number) => write_number(value, out),
+        (ValueKind::String(text), Type::String) => out.write_str(text),
         (ValueKind::List(_, items), Type::List(element)) | (ValueKind::Set(_, items), Type::Set(element)) => {
             let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
-            out.array_length(items.len());
+            out.write_array_len(items.len());
             for (index, item) in items.iter().enumerate() {
                 write(item, element, depth, out).map_err(|failure| failure.at_index(index))?;
             }
         }
         (ValueKind::Map(_, entries), Type::Map(element)) => {
             let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
-            out.map_length(entries.len());
+            out.write_map_len(entries.len());
             for (key, item) in entries.iter() {
-                out.text(key);
-                write(item, element, depth, out).map_err(|failure| failure.within(PathStep::Key(Arc::clone(key))))?;
+                out.write_str(key);
+                write(item, element, depth, out)
+                    .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
             }
         }
         (ValueKind::Object(attributes), Type::Object(object)) => {
-            object_attributes(attributes, object, depth.checked_sub(1).ok_or_else(too_deep)?, out)?;
+            write_attributes(attributes, object, depth.checked_sub(1).ok_or_else(too_deep)?, out)?;
         }
         (ValueKind::Tuple(items), Type::Tuple(types)) if items.len() == types.len() => {
             let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
-            out.array_length(items.len());
+            out.write_array_len(items.len());
             for (index, (item, ty)) in items.iter().zip(types.iter()).enumerate() {
                 write(item, ty, depth, out).map_err(|failure| failure.at_index(index))?;
             }
@@ -68,51 +69,51 @@ fn write(value: &Value, ty: &Type, depth: usize, out: &mut Writer) -> Result<(),
 }
 
 /// Writes a 64-bit integer or a double if that is exact, and a decimal string otherwise.
-pub(super) fn number(number: &Number, out: &mut Writer) {
+pub(super) fn write_number(number: &Number, out: &mut Writer) {
     if let Some(integer) = number.to_i64() {
-        return out.integer(integer);
+        return out.write_int(integer);
     }
     match number.to_wire_f64() {
-        Some(double) => out.double(double),
-        None => out.text(&number.to_string()),
+        Some(double) => out.write_f64(double),
+        None => out.write_str(&number.to_string()),
     }
 }
 
-fn object_attributes(
+fn write_attributes(
     attributes: &BTreeMap<Arc<str>, Value>,
     object: &ObjectType,
     depth: usize,
     out: &mut Writer,
-) -> Result<(), Failure> {
-    out.map_length(object.attributes.len());
+) -> Result<(), TraversalError> {
+    out.write_map_len(object.attributes.len());
     let mut given = attributes.iter();
     // Both are sorted by name, so equal sets of names meet pairwise.
     for (name, ty) in &object.attributes {
         match given.next() {
             Some((given, value)) if given == name => {
-                out.text(name);
+                out.write_str(name);
                 write(value, ty, depth, out)
-                    .map_err(|failure| failure.within(PathStep::Attribute(Arc::clone(name))))?;
+                    .map_err(|failure| failure.with_parent(PathStep::Attribute(Arc::clone(name))))?;
             }
-            _ => return Err(missing_or_unsupported(attributes, object)),
+            _ => return Err(attribute_mismatch(attributes, object)),
         }
     }
-    if given.next().is_some() { Err(missing_or_unsupported(attributes, object)) } else { Ok(()) }
+    if given.next().is_some() { Err(attribute_mismatch(attributes, object)) } else { Ok(()) }
 }
 
 /// Writes a value with its type, unless it is an untyped null or unknown.
-fn dynamic(value: &Value, depth: usize, out: &mut Writer) -> Result<(), Failure> {
+fn write_dynamic(value: &Value, depth: usize, out: &mut Writer) -> Result<(), TraversalError> {
     let ty = value.ty();
     if ty == Type::Dynamic {
         if value.is_null() {
-            out.nil()
+            out.write_nil()
         } else {
             refinement::encode(None, out)
         }
         return Ok(());
     }
     let depth = depth.checked_sub(1).filter(|depth| ty.depth() <= *depth).ok_or_else(too_deep)?;
-    out.array_length(2);
-    out.blob(&type_json::encode(&ty));
+    out.write_array_len(2);
+    out.write_bytes(&type_json::encode(&ty));
     write(value, &ty, depth, out)
 }

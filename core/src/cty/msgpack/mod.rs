@@ -16,11 +16,11 @@ mod refinement;
 mod tests;
 mod write;
 
-pub(crate) use decode::valid_attributes;
+pub(crate) use decode::decode_valid_attributes;
 
 /// A decoding error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{}{message}", at(path))]
+#[error("{}{message}", path_prefix(path))]
 pub struct DecodeError {
     /// The attribute path.
     pub path: Path,
@@ -30,7 +30,7 @@ pub struct DecodeError {
 
 /// An encoding error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{}{message}", at(path))]
+#[error("{}{message}", path_prefix(path))]
 pub struct EncodeError {
     /// The attribute path.
     pub path: Path,
@@ -39,7 +39,7 @@ pub struct EncodeError {
 }
 
 /// Formats a path as a message prefix.
-pub(super) fn at(path: &Path) -> String {
+pub(super) fn path_prefix(path: &Path) -> String {
     if path.is_root() { String::new() } else { format!("{path}: ") }
 }
 

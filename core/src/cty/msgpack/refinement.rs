@@ -1,15 +1,15 @@
 //! Encodes unknown values as extensions, with refinements in the body.
 
-use super::decode::number;
+use super::decode::read_number;
 use super::read::{Extension, Reader};
 use super::write::Writer;
-use crate::cty::failure::Failure;
+use crate::cty::error::TraversalError;
 use crate::cty::value::normalize;
 use crate::cty::{Number, Refinement, Type, Value};
 use crate::limits::{MAX_REFINEMENT_BYTES, MAX_REFINEMENT_PREFIX_BYTES};
 
 /// The code of an extension that holds refinements; an unknown without any has code 0.
-const REFINED: i8 = 12;
+const REFINED_UNKNOWN_CODE: i8 = 12;
 
 /// The keys of the map in a refined unknown.
 mod key {
@@ -22,110 +22,112 @@ mod key {
 }
 
 /// Reads an unknown value. Unrecognized keys are ignored, which only makes the refinement less precise.
-pub(super) fn decode(extension: &Extension<'_>, ty: &Type) -> Result<Value, Failure> {
+pub(super) fn decode(extension: &Extension<'_>, ty: &Type) -> Result<Value, TraversalError> {
     if extension.body.len() <= 1 {
         return Ok(Value::unknown(ty.clone()));
     }
-    if extension.code != REFINED {
-        return Err(Failure::new(format!("unsupported MessagePack extension code {}", extension.code)));
+    if extension.code != REFINED_UNKNOWN_CODE {
+        return Err(TraversalError::new(format!("unsupported MessagePack extension code {}", extension.code)));
     }
     if extension.body.len() > MAX_REFINEMENT_BYTES {
-        return Err(Failure::new(format!("the refinement of an unknown value exceeds {MAX_REFINEMENT_BYTES} bytes")));
+        return Err(TraversalError::new(format!(
+            "the refinement of an unknown value exceeds {MAX_REFINEMENT_BYTES} bytes"
+        )));
     }
     let mut reader = Reader::new(extension.body);
     let mut refinement = Refinement::default();
     let mut is_null = false;
-    for _ in 0..reader.map_length(REQUIRED)? {
-        match integer(&mut reader)? {
-            key::NULLNESS if reader.bool().map_err(invalid)? => is_null = true,
+    for _ in 0..reader.read_map_len(REQUIRED)? {
+        match read_integer(&mut reader)? {
+            key::NULLNESS if reader.read_bool().map_err(invalid_refinement)? => is_null = true,
             key::NULLNESS => refinement.not_null = true,
             key::STRING_PREFIX if *ty == Type::String => {
-                refinement.string_prefix = Some(normalize(reader.text(REQUIRED)?));
+                refinement.string_prefix = Some(normalize(reader.read_str(REQUIRED)?));
             }
-            key::NUMBER_MIN if *ty == Type::Number => refinement.number_min = Some(bound(&mut reader)?),
-            key::NUMBER_MAX if *ty == Type::Number => refinement.number_max = Some(bound(&mut reader)?),
-            key::LENGTH_MIN if ty.is_collection() => refinement.length_min = Some(integer(&mut reader)?),
-            key::LENGTH_MAX if ty.is_collection() => refinement.length_max = Some(integer(&mut reader)?),
+            key::NUMBER_MIN if *ty == Type::Number => refinement.number_min = Some(read_bound(&mut reader)?),
+            key::NUMBER_MAX if *ty == Type::Number => refinement.number_max = Some(read_bound(&mut reader)?),
+            key::LENGTH_MIN if ty.is_collection() => refinement.length_min = Some(read_integer(&mut reader)?),
+            key::LENGTH_MAX if ty.is_collection() => refinement.length_max = Some(read_integer(&mut reader)?),
             // Ignore refinements of untyped values and keys from later versions.
             key::STRING_PREFIX..=key::LENGTH_MAX if *ty != Type::Dynamic => {
-                return Err(Failure::new(format!("invalid refinement for an unknown value of type {ty}")));
+                return Err(TraversalError::new(format!("invalid refinement for an unknown value of type {ty}")));
             }
             _ => return Ok(Value::unknown_refined(ty.clone(), refinement)),
         }
     }
     match (is_null, refinement.not_null) {
-        (true, true) => Err(contradiction()),
+        (true, true) => Err(contradictory_refinement()),
         (true, false) => Ok(Value::null(ty.clone())),
-        (false, _) if refinement.excludes_all() => Err(contradiction()),
+        (false, _) if refinement.excludes_all() => Err(contradictory_refinement()),
         (false, _) => Ok(Value::unknown_refined(ty.clone(), refinement)),
     }
 }
 
 const REQUIRED: &str = "the refinement of an unknown value is invalid";
 
-fn invalid(_: Failure) -> Failure {
-    Failure::new(REQUIRED)
+fn invalid_refinement(_: TraversalError) -> TraversalError {
+    TraversalError::new(REQUIRED)
 }
 
-fn contradiction() -> Failure {
-    Failure::new("the unknown value has conflicting refinements")
+fn contradictory_refinement() -> TraversalError {
+    TraversalError::new("the unknown value has conflicting refinements")
 }
 
-fn integer(reader: &mut Reader<'_>) -> Result<u64, Failure> {
-    let integer = number(reader).map_err(invalid)?;
-    integer.to_i64().and_then(|integer| u64::try_from(integer).ok()).ok_or_else(|| Failure::new(REQUIRED))
+fn read_integer(reader: &mut Reader<'_>) -> Result<u64, TraversalError> {
+    let integer = read_number(reader).map_err(invalid_refinement)?;
+    integer.to_i64().and_then(|integer| u64::try_from(integer).ok()).ok_or_else(|| TraversalError::new(REQUIRED))
 }
 
-fn bound(reader: &mut Reader<'_>) -> Result<(Number, bool), Failure> {
-    if reader.array_length(REQUIRED)? != 2 {
-        return Err(Failure::new(REQUIRED));
+fn read_bound(reader: &mut Reader<'_>) -> Result<(Number, bool), TraversalError> {
+    if reader.read_array_len(REQUIRED)? != 2 {
+        return Err(TraversalError::new(REQUIRED));
     }
-    Ok((number(reader).map_err(invalid)?, reader.bool().map_err(invalid)?))
+    Ok((read_number(reader).map_err(invalid_refinement)?, reader.read_bool().map_err(invalid_refinement)?))
 }
 
 /// Writes an unknown value.
 pub(super) fn encode(refinement: Option<&Refinement>, out: &mut Writer) {
-    let Some(refinement) = refinement else { return out.extension(0, &[0]) };
+    let Some(refinement) = refinement else { return out.write_extension(0, &[0]) };
     let mut body = Writer::default();
     let mut entries = 0;
     let mut entry = |key: u64, body: &mut Writer| {
         entries += 1;
-        body.unsigned(key);
+        body.write_uint(key);
     };
     if refinement.not_null {
         entry(key::NULLNESS, &mut body);
-        body.bool(false);
+        body.write_bool(false);
     }
     if let Some(prefix) = &refinement.string_prefix {
         entry(key::STRING_PREFIX, &mut body);
-        body.text(shorten(prefix));
+        body.write_str(truncate_prefix(prefix));
     }
     for (key, bound) in [(key::NUMBER_MIN, &refinement.number_min), (key::NUMBER_MAX, &refinement.number_max)] {
         if let Some((bound, inclusive)) = bound {
             entry(key, &mut body);
-            body.array_length(2);
-            super::encode::number(bound, &mut body);
-            body.bool(*inclusive);
+            body.write_array_len(2);
+            super::encode::write_number(bound, &mut body);
+            body.write_bool(*inclusive);
         }
     }
     for (key, bound) in [(key::LENGTH_MIN, refinement.length_min), (key::LENGTH_MAX, refinement.length_max)] {
         if let Some(bound) = bound {
             entry(key, &mut body);
-            body.unsigned(bound);
+            body.write_uint(bound);
         }
     }
     // Decoders reject an oversized body, so drop the refinement. Only bounds with thousands of digits get here.
     if entries == 0 || body.bytes.as_slice().len() >= MAX_REFINEMENT_BYTES {
-        return out.extension(0, &[0]);
+        return out.write_extension(0, &[0]);
     }
     let mut whole = Writer::default();
-    whole.map_length(entries);
+    whole.write_map_len(entries);
     whole.bytes.as_mut_vec().extend_from_slice(body.bytes.as_slice());
-    out.extension(REFINED, whole.bytes.as_slice());
+    out.write_extension(REFINED_UNKNOWN_CODE, whole.bytes.as_slice());
 }
 
 /// Truncates a long prefix. Also drops the last character, which could combine with the next one.
-fn shorten(prefix: &str) -> &str {
+fn truncate_prefix(prefix: &str) -> &str {
     if prefix.len() <= MAX_REFINEMENT_PREFIX_BYTES {
         return prefix;
     }

@@ -20,7 +20,7 @@ fn number(text: &str) -> Value {
     Value::number(text.parse::<Number>().unwrap())
 }
 
-fn refused(bytes: &str, ty: &Type) -> String {
+fn decode_error(bytes: &str, ty: &Type) -> String {
     decode(&unhex(bytes), ty).unwrap_err().to_string()
 }
 
@@ -63,9 +63,9 @@ fn decodes_all_number_formats() {
     ] {
         assert_eq!(decode(&unhex(bytes), &Type::Number).unwrap(), number(expected), "{bytes}");
     }
-    assert_eq!(refused("cb7ff0000000000000", &Type::Number), "a finite number is required, not infinity or NaN");
-    assert_eq!(refused("cb7ff8000000000000", &Type::Number), "a finite number is required, not infinity or NaN");
-    assert_eq!(refused("a3315f31", &Type::Number), "a number is required");
+    assert_eq!(decode_error("cb7ff0000000000000", &Type::Number), "a finite number is required, not infinity or NaN");
+    assert_eq!(decode_error("cb7ff8000000000000", &Type::Number), "a finite number is required, not infinity or NaN");
+    assert_eq!(decode_error("a3315f31", &Type::Number), "a number is required");
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn rejects_invalid_refinements() {
     ] {
         assert!(decode(&unhex(bytes), &ty).is_err(), "{bytes}");
     }
-    assert_eq!(refused("c7030d8101c2", &Type::String), "unsupported MessagePack extension code 13");
+    assert_eq!(decode_error("c7030d8101c2", &Type::String), "unsupported MessagePack extension code 13");
 }
 
 #[test]
@@ -137,12 +137,12 @@ fn rejects_missing_and_extra_attributes() {
     let ty = Type::object([("b", Type::Bool), ("a", Type::String)]);
     let value = Value::object([("b", Value::bool(true)), ("a", Value::null(Type::String))]);
     check(&value, &ty, "82a161c0a162c3");
-    assert_eq!(refused("80", &ty), "missing attributes \"a\", \"b\"");
-    assert_eq!(refused("81a161c0", &ty), "missing attribute \"b\"");
-    assert_eq!(refused("82a161c0a161c0", &ty), "missing attribute \"b\"");
-    assert_eq!(refused("81a163c0", &ty), "unsupported attribute \"c\"");
+    assert_eq!(decode_error("80", &ty), "missing attributes \"a\", \"b\"");
+    assert_eq!(decode_error("81a161c0", &ty), "missing attribute \"b\"");
+    assert_eq!(decode_error("82a161c0a161c0", &ty), "missing attribute \"b\"");
+    assert_eq!(decode_error("81a163c0", &ty), "unsupported attribute \"c\"");
     let nested = Type::list(Type::object([("x", ty)]));
-    assert_eq!(refused("9181a17882a16101a162c3", &nested), "[0].x.a: a string is required");
+    assert_eq!(decode_error("9181a17882a16101a162c3", &nested), "[0].x.a: a string is required");
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn decoded_types_drop_optional_attributes() {
         assert_eq!(decode(&unhex(bytes), &constraint).unwrap().ty(), plain, "{bytes}");
     }
     // An attribute may be left out of a configuration, not of a value.
-    assert_eq!(refused("9181a161c0", &constraint), "[0]: missing attribute \"b\"");
+    assert_eq!(decode_error("9181a161c0", &constraint), "[0]: missing attribute \"b\"");
 }
 
 #[test]
@@ -181,9 +181,9 @@ fn rejects_out_of_bounds_lengths() {
         ("92", Type::Dynamic),
         ("", Type::Bool),
     ] {
-        assert_eq!(refused(bytes, &ty), "unexpected end of data", "{bytes}");
+        assert_eq!(decode_error(bytes, &ty), "unexpected end of data", "{bytes}");
     }
-    assert_eq!(refused("c3c3", &Type::Bool), "unexpected trailing data after the value");
+    assert_eq!(decode_error("c3c3", &Type::Bool), "unexpected trailing data after the value");
 }
 
 #[test]

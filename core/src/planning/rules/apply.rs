@@ -1,9 +1,9 @@
 //! Checks that later responses are consistent with the plan, like Terraform's `objchange.AssertObjectCompatible`.
 
-use super::{Found, Rule, Violation};
+use super::{Rule, Violation, ViolationCollector};
 use crate::cty::{PathStep, Refinement, Type, Value, ValueKind};
 use crate::planning::Action;
-use crate::planning::compare::{elements, member, same_value};
+use crate::planning::compare::{elements, get_field, same_value};
 use crate::planning::conformance::type_conforms;
 use crate::planning::sensitive::{is_sensitive, mark_sensitive};
 use crate::planning::set_index::applied_candidates;
@@ -13,8 +13,8 @@ use crate::schema::{Block, NestedBlock, Nesting};
 /// refinements. Terraform skips this check for deletes and for responses with errors.
 #[must_use]
 pub fn apply_result(block: &Block, planned: &Value, actual: &Value) -> Vec<Violation> {
-    let mut found = Compatibility { rule: Rule::AppliedAsPlanned, found: Found::default() };
-    found.block(block, planned, actual);
+    let mut found = CompatibilityChecker { rule: Rule::AppliedAsPlanned, found: ViolationCollector::default() };
+    found.check_block(block, planned, actual);
     found.found.violations
 }
 
@@ -22,38 +22,38 @@ pub fn apply_result(block: &Block, planned: &Value, actual: &Value) -> Vec<Viola
 /// Known values must not change, and unknown values may become known.
 #[must_use]
 pub fn final_plan(block: &Block, first: (Action, &Value), last: (Action, &Value)) -> Vec<Violation> {
-    let mut found = Compatibility { rule: Rule::FinalPlan, found: Found::default() };
+    let mut found = CompatibilityChecker { rule: Rule::FinalPlan, found: ViolationCollector::default() };
     if first.0 != last.0 && (first.0, last.0) != (Action::Update, Action::NoOp) {
         found.add(format!("the planned action changed from {} to {}", first.0, last.0));
     }
-    found.block(block, first.1, last.1);
+    found.check_block(block, first.1, last.1);
     found.found.violations
 }
 
-struct Compatibility {
+struct CompatibilityChecker {
     rule: Rule,
-    found: Found,
+    found: ViolationCollector,
 }
 
-impl Compatibility {
+impl CompatibilityChecker {
     fn add(&mut self, message: impl Into<String>) {
         self.found.add(self.rule, message);
     }
 
-    fn at(&mut self, step: PathStep, check: impl FnOnce(&mut Self)) {
+    fn with_step(&mut self, step: PathStep, check: impl FnOnce(&mut Self)) {
         self.found.path.push(step);
         check(self);
         self.found.path.pop();
     }
 
     /// Runs `check` and returns its violations without recording them.
-    fn apart(&mut self, check: impl FnOnce(&mut Self)) -> Vec<Violation> {
+    fn capture_violations(&mut self, check: impl FnOnce(&mut Self)) -> Vec<Violation> {
         let before = self.found.violations.len();
         check(self);
         self.found.violations.split_off(before)
     }
 
-    fn block(&mut self, block: &Block, planned: &Value, actual: &Value) {
+    fn check_block(&mut self, block: &Block, planned: &Value, actual: &Value) {
         let whole = if self.found.path.is_root() { "root object " } else { "" };
         match (planned.is_null(), actual.is_null()) {
             (true, false) => return self.add(format!("{whole}was absent, but now present")),
@@ -62,12 +62,12 @@ impl Compatibility {
             (false, false) => {}
         }
         for attribute in &block.attributes {
-            let part = |whole: &Value| member(whole, &attribute.name, || attribute.implied_type());
+            let part = |whole: &Value| get_field(whole, &attribute.name, || attribute.implied_type());
             let (planned, actual) = (part(planned), part(actual));
-            self.at(PathStep::Attribute(attribute.name.clone()), |found| {
+            self.with_step(PathStep::Attribute(attribute.name.clone()), |found| {
                 let secret =
                     is_sensitive(attribute) || !planned.marks_deep().is_empty() || !actual.marks_deep().is_empty();
-                let violations = found.apart(|found| found.value(&planned, &actual));
+                let violations = found.capture_violations(|found| found.check_value(&planned, &actual));
                 match (violations.is_empty(), secret) {
                     (true, _) => {}
                     (false, true) => found.add("inconsistent values for sensitive attribute"),
@@ -76,25 +76,27 @@ impl Compatibility {
             });
         }
         for nested in &block.blocks {
-            let part = |whole: &Value| member(whole, &nested.name, || nested.implied_type());
+            let part = |whole: &Value| get_field(whole, &nested.name, || nested.implied_type());
             let (planned, actual) = (part(planned), part(actual));
-            self.at(PathStep::Attribute(nested.name.clone()), |found| found.nested(nested, &planned, &actual));
+            self.with_step(PathStep::Attribute(nested.name.clone()), |found| {
+                found.check_nested_block(nested, &planned, &actual)
+            });
         }
     }
 
-    fn nested(&mut self, nested: &NestedBlock, planned: &Value, actual: &Value) {
+    fn check_nested_block(&mut self, nested: &NestedBlock, planned: &Value, actual: &Value) {
         let single = matches!(nested.nesting, Nesting::Single | Nesting::Group);
         if nested.block.computed {
             if actual.is_null() && nested.nesting != Nesting::Single {
                 return self.add("null block value after apply");
             }
             if !planned.is_known() {
-                return self.value(planned, actual);
+                return self.check_value(planned, actual);
             }
         }
         // An unknown placeholder for blocks may have become any number of them.
         if single && (planned.is_known() || !actual.is_null()) {
-            return self.block(&nested.block, planned, actual);
+            return self.check_block(&nested.block, planned, actual);
         }
         let comparable = |value: &Value| value.is_known() && !value.is_null();
         if single || !comparable(planned) || !comparable(actual) {
@@ -102,13 +104,13 @@ impl Compatibility {
         }
         match nested.nesting {
             Nesting::Set => {
-                self.set(Some(&nested.block), planned, actual);
+                self.check_set(Some(&nested.block), planned, actual);
                 if length(planned) < length(actual) {
                     self.add(format!("block set length changed from {} to {}", length(planned), length(actual)));
                 }
             }
             Nesting::Map if matches!(planned.kind(), ValueKind::Object(_)) => {
-                self.keyed_blocks(nested, planned, actual)
+                self.check_keyed_blocks(nested, planned, actual)
             }
             _ if length(planned) != length(actual) => {
                 self.add(format!("block count changed from {} to {}", length(planned), length(actual)));
@@ -116,7 +118,7 @@ impl Compatibility {
             _ => {
                 for (step, planned) in elements(planned) {
                     if let Some(actual) = actual.step(&step).cloned() {
-                        self.at(step, |found| found.block(&nested.block, planned, &actual));
+                        self.with_step(step, |found| found.check_block(&nested.block, planned, &actual));
                     }
                 }
             }
@@ -124,21 +126,21 @@ impl Compatibility {
     }
 
     /// Checks map blocks with dynamic attributes, which are represented as objects.
-    fn keyed_blocks(&mut self, nested: &NestedBlock, planned: &Value, actual: &Value) {
+    fn check_keyed_blocks(&mut self, nested: &NestedBlock, planned: &Value, actual: &Value) {
         for (step, planned) in elements(planned) {
             match actual.step(&step).cloned() {
-                Some(actual) => self.at(step, |found| found.block(&nested.block, planned, &actual)),
-                None => self.add(format!("block key {} has vanished", shown_step(&step))),
+                Some(actual) => self.with_step(step, |found| found.check_block(&nested.block, planned, &actual)),
+                None => self.add(format!("block key {} has vanished", format_step(&step))),
             }
         }
         for (step, _) in elements(actual) {
             if planned.step(&step).is_none() {
-                self.add(format!("new block key {} has appeared", shown_step(&step)));
+                self.add(format!("new block key {} has appeared", format_step(&step)));
             }
         }
     }
 
-    fn value(&mut self, planned: &Value, actual: &Value) {
+    fn check_value(&mut self, planned: &Value, actual: &Value) {
         let (planned_type, actual_type) = (planned.ty(), actual.ty());
         if planned_type == Type::Dynamic {
             return;
@@ -147,7 +149,7 @@ impl Compatibility {
             return self.add(format!("wrong final value type: {planned_type} is required, but received {actual_type}"));
         }
         if let ValueKind::Unknown(_, refinement) = planned.kind() {
-            if refinement.as_ref().is_some_and(|refinement| !may_hold(refinement, actual)) {
+            if refinement.as_ref().is_some_and(|refinement| !satisfies_refinement(refinement, actual)) {
                 self.add(format!("final value {actual:?} does not conform to planning placeholder {planned:?}"));
             }
             return;
@@ -163,10 +165,10 @@ impl Compatibility {
         }
         match planned.kind() {
             ValueKind::List(..) | ValueKind::Map(..) | ValueKind::Tuple(_) | ValueKind::Object(_) => {
-                self.keyed(planned, actual);
+                self.check_entries(planned, actual);
             }
             ValueKind::Set(..) => {
-                self.set(None, planned, actual);
+                self.check_set(None, planned, actual);
                 if length(planned) < length(actual) {
                     self.add(format!("length changed from {} to {}", length(planned), length(actual)));
                 }
@@ -176,22 +178,22 @@ impl Compatibility {
         }
     }
 
-    fn keyed(&mut self, planned: &Value, actual: &Value) {
+    fn check_entries(&mut self, planned: &Value, actual: &Value) {
         for (step, planned) in elements(planned) {
             match actual.step(&step).cloned() {
-                Some(actual) => self.at(step, |found| found.value(planned, &actual)),
-                None => self.add(format!("element {} has vanished", shown_step(&step))),
+                Some(actual) => self.with_step(step, |found| found.check_value(planned, &actual)),
+                None => self.add(format!("element {} has vanished", format_step(&step))),
             }
         }
         for (step, _) in elements(actual) {
             if planned.step(&step).is_none() {
-                self.add(format!("new element {} has appeared", shown_step(&step)));
+                self.add(format!("new element {} has appeared", format_step(&step)));
             }
         }
     }
 
     /// Set elements have no keys, so each only needs a compatible counterpart. `block` is the schema of a set of blocks.
-    fn set(&mut self, block: Option<&Block>, planned: &Value, actual: &Value) {
+    fn check_set(&mut self, block: Option<&Block>, planned: &Value, actual: &Value) {
         let [planned, actual] = [planned, actual].map(|set| set.children().collect::<Vec<_>>());
         let in_place: Vec<_> =
             planned.iter().zip(&actual).map(|(planned, actual)| self.is_compatible(block, planned, actual)).collect();
@@ -224,9 +226,9 @@ impl Compatibility {
     fn is_compatible(&mut self, block: Option<&Block>, planned: &Value, actual: &Value) -> bool {
         #[cfg(test)]
         crate::planning::tests::sets::count_comparison();
-        let violations = self.apart(|found| match block {
-            Some(block) => found.block(block, planned, actual),
-            None => found.value(planned, actual),
+        let violations = self.capture_violations(|found| match block {
+            Some(block) => found.check_block(block, planned, actual),
+            None => found.check_value(planned, actual),
         });
         violations.is_empty()
     }
@@ -236,7 +238,7 @@ fn length(value: &Value) -> usize {
     value.children().count()
 }
 
-fn shown_step(step: &PathStep) -> String {
+fn format_step(step: &PathStep) -> String {
     match step {
         PathStep::Attribute(name) | PathStep::Key(name) => format!("{name:?}"),
         PathStep::Index(index) => index.to_string(),
@@ -245,7 +247,7 @@ fn shown_step(step: &PathStep) -> String {
 }
 
 /// Whether a value can satisfy a refinement. An unknown value always can.
-fn may_hold(refinement: &Refinement, actual: &Value) -> bool {
+fn satisfies_refinement(refinement: &Refinement, actual: &Value) -> bool {
     if !actual.is_known() {
         return true;
     }
@@ -264,10 +266,10 @@ fn may_hold(refinement: &Refinement, actual: &Value) -> bool {
         }
         None => true,
     };
-    prefix && bounds && length_may_hold(refinement, actual)
+    prefix && bounds && satisfies_length_bounds(refinement, actual)
 }
 
-fn length_may_hold(refinement: &Refinement, actual: &Value) -> bool {
+fn satisfies_length_bounds(refinement: &Refinement, actual: &Value) -> bool {
     if !matches!(actual.kind(), ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Map(..)) {
         return true;
     }

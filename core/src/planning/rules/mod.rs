@@ -153,23 +153,23 @@ impl std::fmt::Display for Violation {
 
 /// Collects violations while traversing a value.
 #[derive(Default)]
-struct Found {
+struct ViolationCollector {
     path: Path,
     violations: Vec<Violation>,
 }
 
-impl Found {
+impl ViolationCollector {
     fn add(&mut self, rule: Rule, message: impl Into<String>) {
         self.violations.push(Violation::new(rule, self.path.clone(), message));
     }
 
-    fn at(&mut self, step: crate::cty::PathStep, check: impl FnOnce(&mut Self)) {
+    fn with_step(&mut self, step: crate::cty::PathStep, check: impl FnOnce(&mut Self)) {
         self.path.push(step);
         check(self);
         self.path.pop();
     }
 
-    fn at_attribute(&mut self, name: &std::sync::Arc<str>, check: impl FnOnce(&mut Self)) {
-        self.at(crate::cty::PathStep::Attribute(std::sync::Arc::clone(name)), check);
+    fn with_attribute(&mut self, name: &std::sync::Arc<str>, check: impl FnOnce(&mut Self)) {
+        self.with_step(crate::cty::PathStep::Attribute(std::sync::Arc::clone(name)), check);
     }
 }

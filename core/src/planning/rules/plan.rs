@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use super::{Found, Rule, Violation};
+use super::{Rule, Violation, ViolationCollector};
 use crate::cty::{PathStep, Value, ValueKind};
-use crate::planning::compare::{elements, member, same_value};
+use crate::planning::compare::{elements, get_field, same_value};
 use crate::planning::sensitive::{is_sensitive, mark_sensitive};
 use crate::schema::{Attribute, AttributeType, Block, NestedBlock, NestedObject, Nesting};
 
@@ -17,26 +17,26 @@ const BLOCK_UNKNOWN: &str =
 /// is semantically equal. Pass `config` as it was sent, after [`crate::planning::unset_computed_blocks`].
 #[must_use]
 pub fn plan_result(block: &Block, prior: &Value, config: &Value, planned: &Value) -> Vec<Violation> {
-    let mut found = Found::default();
-    found.planned_block(block, prior, config, planned);
+    let mut found = ViolationCollector::default();
+    found.check_block(block, prior, config, planned);
     found.violations
 }
 
-impl Found {
-    fn planned_block(&mut self, block: &Block, prior: &Value, config: &Value, planned: &Value) {
-        if !self.planned_existence(Rule::PlanExistence, config, planned) {
+impl ViolationCollector {
+    fn check_block(&mut self, block: &Block, prior: &Value, config: &Value, planned: &Value) {
+        if !self.check_existence(Rule::PlanExistence, config, planned) {
             return;
         }
-        self.planned_attributes(&block.attributes, prior, config, planned);
+        self.check_attributes(&block.attributes, prior, config, planned);
         for nested in &block.blocks {
-            let part = |whole: &Value| member(whole, &nested.name, || nested.implied_type());
+            let part = |whole: &Value| get_field(whole, &nested.name, || nested.implied_type());
             let (prior, config, planned) = (part(prior), part(config), part(planned));
-            self.at_attribute(&nested.name, |found| found.planned_nested_block(nested, &prior, &config, &planned));
+            self.with_attribute(&nested.name, |found| found.check_nested_block(nested, &prior, &config, &planned));
         }
     }
 
     /// Checks that both values are null or both are non-null. Returns whether to continue.
-    fn planned_existence(&mut self, rule: Rule, config: &Value, planned: &Value) -> bool {
+    fn check_existence(&mut self, rule: Rule, config: &Value, planned: &Value) -> bool {
         match (config.is_null(), planned.is_null()) {
             (false, true) => self.add(rule, "planned for absence but config wants existence"),
             (true, false) => self.add(rule, "planned for existence but config wants absence"),
@@ -46,15 +46,15 @@ impl Found {
         false
     }
 
-    fn planned_attributes(&mut self, attributes: &[Attribute], prior: &Value, config: &Value, planned: &Value) {
+    fn check_attributes(&mut self, attributes: &[Attribute], prior: &Value, config: &Value, planned: &Value) {
         for attribute in attributes {
-            let part = |whole: &Value| member(whole, &attribute.name, || attribute.implied_type());
+            let part = |whole: &Value| get_field(whole, &attribute.name, || attribute.implied_type());
             let (prior, config, planned) = (part(prior), part(config), part(planned));
-            self.at_attribute(&attribute.name, |found| found.planned_attribute(attribute, &prior, &config, &planned));
+            self.with_attribute(&attribute.name, |found| found.check_attribute(attribute, &prior, &config, &planned));
         }
     }
 
-    fn planned_attribute(&mut self, attribute: &Attribute, prior: &Value, config: &Value, planned: &Value) {
+    fn check_attribute(&mut self, attribute: &Attribute, prior: &Value, config: &Value, planned: &Value) {
         if attribute.write_only {
             if !planned.is_null() {
                 self.add(Rule::WriteOnly, "planned value for write-only attribute is not null");
@@ -77,7 +77,7 @@ impl Found {
             return self.add(Rule::PlanAttribute, message);
         }
         if let AttributeType::Nested(nested) = &attribute.ty {
-            return self.planned_nested_attribute(nested, prior, config, planned);
+            return self.check_nested_attribute(nested, prior, config, planned);
         }
         let message = match (prior.is_null(), secret) {
             (true, true) => "sensitive planned value does not match config value".to_owned(),
@@ -91,32 +91,32 @@ impl Found {
     }
 
     /// Checks [`Rule::PlanNestedAttribute`].
-    fn planned_nested_attribute(&mut self, nested: &NestedObject, prior: &Value, config: &Value, planned: &Value) {
+    fn check_nested_attribute(&mut self, nested: &NestedObject, prior: &Value, config: &Value, planned: &Value) {
         const RULE: Rule = Rule::PlanNestedAttribute;
-        if !self.planned_existence(RULE, config, planned) {
+        if !self.check_existence(RULE, config, planned) {
             return;
         }
         if !planned.is_known() {
             return self.add(RULE, "planned unknown for configured value");
         }
         match nested.nesting {
-            Nesting::Single | Nesting::Group => self.planned_attributes(&nested.attributes, prior, config, planned),
+            Nesting::Single | Nesting::Group => self.check_attributes(&nested.attributes, prior, config, planned),
             Nesting::List => {
-                if self.planned_count(RULE, config, planned) {
+                if self.check_count(RULE, config, planned) {
                     for (step, planned) in elements(planned) {
-                        let (prior, config) = (counterpart(prior, &step), counterpart(config, &step));
-                        self.at(step, |found| {
-                            found.planned_attributes(&nested.attributes, &prior, &config, planned);
+                        let (prior, config) = (matching_element(prior, &step), matching_element(config, &step));
+                        self.with_step(step, |found| {
+                            found.check_attributes(&nested.attributes, &prior, &config, planned);
                         });
                     }
                 }
             }
             Nesting::Map => {
-                if self.planned_count(RULE, config, planned) && self.planned_keys("map key", RULE, config, planned) {
+                if self.check_count(RULE, config, planned) && self.check_keys("map key", RULE, config, planned) {
                     for (step, planned) in elements(planned) {
-                        let (prior, config) = (counterpart(prior, &step), counterpart(config, &step));
-                        self.at(step, |found| {
-                            found.planned_attributes(&nested.attributes, &prior, &config, planned);
+                        let (prior, config) = (matching_element(prior, &step), matching_element(config, &step));
+                        self.with_step(step, |found| {
+                            found.check_attributes(&nested.attributes, &prior, &config, planned);
                         });
                     }
                 }
@@ -124,31 +124,31 @@ impl Found {
             // Set elements cannot be correlated, so check only their count, allowing for unknown elements that may
             // merge.
             Nesting::Set => {
-                let (least, most) = possible_lengths(planned);
-                let (config_least, config_most) = possible_lengths(config);
+                let (least, most) = length_bounds(planned);
+                let (config_least, config_most) = length_bounds(config);
                 if config.is_known() && (config_most < least || config_least > most) {
-                    self.count_mismatch(RULE, config, planned);
+                    self.report_count_mismatch(RULE, config, planned);
                 }
             }
         }
     }
 
-    fn planned_count(&mut self, rule: Rule, config: &Value, planned: &Value) -> bool {
+    fn check_count(&mut self, rule: Rule, config: &Value, planned: &Value) -> bool {
         let same = config.is_known() && length(config) == length(planned);
         if !same {
-            self.count_mismatch(rule, config, planned);
+            self.report_count_mismatch(rule, config, planned);
         }
         same
     }
 
-    fn count_mismatch(&mut self, rule: Rule, config: &Value, planned: &Value) {
+    fn report_count_mismatch(&mut self, rule: Rule, config: &Value, planned: &Value) {
         let shown = |value: &Value| if value.is_known() { length(value).to_string() } else { "unknown".to_owned() };
         let (planned, config) = (shown(planned), shown(config));
         let what = if rule == Rule::PlanBlock { "block count" } else { "count" };
         self.add(rule, format!("{what} in plan ({planned}) disagrees with count in config ({config})"));
     }
 
-    fn planned_keys(&mut self, what: &str, rule: Rule, config: &Value, planned: &Value) -> bool {
+    fn check_keys(&mut self, what: &str, rule: Rule, config: &Value, planned: &Value) -> bool {
         let before = self.violations.len();
         let (Some(config), Some(planned)) = (config.as_entries(), planned.as_entries()) else { return false };
         for key in planned.keys().filter(|key| !config.contains_key(*key)) {
@@ -161,7 +161,7 @@ impl Found {
     }
 
     /// Checks [`Rule::PlanBlock`].
-    fn planned_nested_block(&mut self, nested: &NestedBlock, prior: &Value, config: &Value, planned: &Value) {
+    fn check_nested_block(&mut self, nested: &NestedBlock, prior: &Value, config: &Value, planned: &Value) {
         const RULE: Rule = Rule::PlanBlock;
         if planned.is_null() && nested.nesting != Nesting::Single {
             let mode = nesting_name(nested.nesting);
@@ -176,7 +176,7 @@ impl Found {
             return;
         }
         if !config.is_known() {
-            let shown = shown_blocks(nested, planned);
+            let shown = format_blocks(nested, planned);
             return self.add(RULE, format!("planned value {shown} for unknown dynamic block"));
         }
         if config.is_null() && nested.block.computed {
@@ -187,25 +187,25 @@ impl Found {
             return self.add(RULE, format!("planned unknown value for {which} block"));
         }
         let comparable = match nested.nesting {
-            Nesting::Single | Nesting::Group => return self.planned_block(&nested.block, prior, config, planned),
-            Nesting::List => self.planned_count(RULE, config, planned),
-            Nesting::Map => self.planned_keys("block key", RULE, config, planned),
+            Nesting::Single | Nesting::Group => return self.check_block(&nested.block, prior, config, planned),
+            Nesting::List => self.check_count(RULE, config, planned),
+            Nesting::Map => self.check_keys("block key", RULE, config, planned),
             Nesting::Set => false,
         };
         for (step, planned) in elements(planned) {
-            let counterparts = comparable.then(|| (counterpart(prior, &step), counterpart(config, &step)));
-            self.at(step, |found| {
+            let counterparts = comparable.then(|| (matching_element(prior, &step), matching_element(config, &step)));
+            self.with_step(step, |found| {
                 if !planned.is_known() {
                     found.add(RULE, BLOCK_UNKNOWN);
                 } else if let Some((prior, config)) = counterparts {
-                    found.planned_block(&nested.block, &prior, &config, planned);
+                    found.check_block(&nested.block, &prior, &config, planned);
                 }
             });
         }
     }
 }
 
-fn shown_blocks(nested: &NestedBlock, value: &Value) -> String {
+fn format_blocks(nested: &NestedBlock, value: &Value) -> String {
     // Wrap the nested block so that its sensitive attributes can be marked.
     let whole = Block { blocks: vec![nested.clone()], ..Block::default() };
     let marked = mark_sensitive(&whole, &Value::object([(Arc::clone(&nested.name), value.clone())]));
@@ -227,13 +227,13 @@ fn length(value: &Value) -> usize {
 }
 
 /// The minimum and maximum final length of a set, whose unknown elements may merge.
-fn possible_lengths(set: &Value) -> (usize, usize) {
+fn length_bounds(set: &Value) -> (usize, usize) {
     let most = length(set);
     if set.is_wholly_known() { (most, most) } else { (most.min(1), most) }
 }
 
 /// The corresponding element of another value: null if missing, unknown if that value is unknown.
-fn counterpart(other: &Value, step: &PathStep) -> Value {
+fn matching_element(other: &Value, step: &PathStep) -> Value {
     let found = match (step, other.kind()) {
         (_, ValueKind::Unknown(..)) => return Value::unknown(crate::cty::Type::Dynamic),
         // Maps of blocks are objects where their content has dynamic attributes; prior and planned may differ in that.

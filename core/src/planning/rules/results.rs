@@ -1,7 +1,7 @@
 //! Rules that check a single response.
 
 use super::plan::plan_result;
-use super::{Found, Rule, Violation};
+use super::{Rule, Violation, ViolationCollector};
 use crate::cty::{Path, Type, Value};
 use crate::planning::compare::unknown_paths;
 use crate::planning::conformance::{Mismatch, block_mismatches, type_mismatches};
@@ -14,16 +14,16 @@ use crate::schema::{Block, IdentitySchema};
 /// values, which no decoder has checked.
 #[must_use]
 pub fn object_conforms(block: &Block, object: &Value) -> Vec<Violation> {
-    mismatches(Rule::Conformance, block_mismatches(block, object))
+    mismatch_violations(Rule::Conformance, block_mismatches(block, object))
 }
 
 /// Checks that a value, such as a function result, has type `ty`. Null always conforms.
 #[must_use]
 pub fn value_conforms(ty: &Type, value: &Value) -> Vec<Violation> {
-    mismatches(Rule::Conformance, type_mismatches(value, ty))
+    mismatch_violations(Rule::Conformance, type_mismatches(value, ty))
 }
 
-fn mismatches(rule: Rule, mismatches: Vec<Mismatch>) -> Vec<Violation> {
+fn mismatch_violations(rule: Rule, mismatches: Vec<Mismatch>) -> Vec<Violation> {
     mismatches.into_iter().map(|mismatch| Violation::new(rule, mismatch.path, mismatch.message)).collect()
 }
 
@@ -41,7 +41,7 @@ pub fn write_only_null(block: &Block, object: &Value) -> Vec<Violation> {
 /// `NodeAbstractResourceInstance.apply`. Store invalid state with [`crate::planning::unknowns_as_null`].
 #[must_use]
 pub fn known_after_apply(action: Action, actual: &Value) -> Vec<Violation> {
-    let mut violations = unknowns(
+    let mut violations = unknown_violations(
         Rule::KnownAfterApply,
         actual,
         "after the apply operation, the provider still indicated an unknown value; all values must be known after apply",
@@ -57,7 +57,7 @@ pub fn known_after_apply(action: Action, actual: &Value) -> Vec<Violation> {
     violations
 }
 
-fn unknowns(rule: Rule, value: &Value, message: &str) -> Vec<Violation> {
+fn unknown_violations(rule: Rule, value: &Value, message: &str) -> Vec<Violation> {
     unknown_paths(value).into_iter().map(|path| Violation::new(rule, path, message)).collect()
 }
 
@@ -65,13 +65,13 @@ fn unknowns(rule: Rule, value: &Value, message: &str) -> Vec<Violation> {
 /// have no write-only values. Null means that the object no longer exists.
 #[must_use]
 pub fn read_result(block: &Block, state: &Value) -> Vec<Violation> {
-    stored(Rule::ReadResult, "the returned state contains an unknown value", block, state)
+    check_stored_state(Rule::ReadResult, "the returned state contains an unknown value", block, state)
 }
 
 /// Checks upgraded state as for [`read_result`], like Terraform's `upgradeResourceState`.
 #[must_use]
 pub fn upgraded_state(block: &Block, state: &Value) -> Vec<Violation> {
-    stored(Rule::Upgrade, "the upgraded state contains an unknown value", block, state)
+    check_stored_state(Rule::Upgrade, "the upgraded state contains an unknown value", block, state)
 }
 
 /// Checks moved state as for [`read_result`] and rejects null, like Terraform's `crossTypeMover`.
@@ -80,12 +80,12 @@ pub fn moved_state(block: &Block, state: &Value) -> Vec<Violation> {
     if state.is_null() {
         return vec![Violation::new(Rule::Upgrade, Path::root(), "the move returned no state")];
     }
-    stored(Rule::Upgrade, "the moved state contains an unknown value", block, state)
+    check_stored_state(Rule::Upgrade, "the moved state contains an unknown value", block, state)
 }
 
-fn stored(rule: Rule, unknown: &str, block: &Block, state: &Value) -> Vec<Violation> {
+fn check_stored_state(rule: Rule, unknown: &str, block: &Block, state: &Value) -> Vec<Violation> {
     let mut violations = object_conforms(block, state);
-    violations.extend(unknowns(rule, state, unknown));
+    violations.extend(unknown_violations(rule, state, unknown));
     violations.extend(write_only_null(block, state));
     violations
 }
@@ -128,7 +128,7 @@ pub fn data_result(block: &Block, result: &Value) -> Vec<Violation> {
         return vec![Violation::new(Rule::DataSource, Path::root(), "the provider returned a null object")];
     }
     let mut violations = object_conforms(block, result);
-    violations.extend(unknowns(
+    violations.extend(unknown_violations(
         Rule::DataSource,
         result,
         "the provider returned an unknown value; all data source values must be known",
@@ -153,9 +153,9 @@ pub fn ephemeral_result(block: &Block, config: &Value, result: &Value) -> Vec<Vi
 /// `may_be_unknown` when planning a create or replacement.
 #[must_use]
 pub fn identity_result(schema: &IdentitySchema, identity: &Value, may_be_unknown: bool) -> Vec<Violation> {
-    let mut violations = mismatches(Rule::Identity, type_mismatches(identity, &schema.implied_type()));
+    let mut violations = mismatch_violations(Rule::Identity, type_mismatches(identity, &schema.implied_type()));
     if !may_be_unknown {
-        violations.extend(unknowns(Rule::Identity, identity, "the identity contains an unknown value"));
+        violations.extend(unknown_violations(Rule::Identity, identity, "the identity contains an unknown value"));
     }
     if !identity.marks_deep().is_empty() {
         violations.push(Violation::new(Rule::Identity, Path::root(), "an identity cannot be sensitive"));
@@ -177,7 +177,7 @@ pub fn identity_kept(before: Option<&Value>, after: Option<&Value>) -> Vec<Viola
 /// Checks that a deferral was allowed, like Terraform's `deferring.UnexpectedProviderDeferralDiagnostic`.
 #[must_use]
 pub fn deferral(allowed: bool, deferred: Option<Deferred>) -> Vec<Violation> {
-    let mut found = Found::default();
+    let mut found = ViolationCollector::default();
     if let (false, Some(reason)) = (allowed, deferred) {
         let reason = match reason {
             Deferred::Unknown => "no reason given",

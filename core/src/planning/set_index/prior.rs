@@ -7,8 +7,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{Digest, children};
 use crate::cty::Value;
-use crate::matching::{Candidates, Features, Group, Position, groups};
-use crate::planning::proposed_new_state::{Content, is_set};
+use crate::matching::{Candidates, Features, Group, Position, group_by_features};
+use crate::planning::proposed_new_state::{ElementSchema, is_set};
 use crate::schema::{AttributeType, Nesting};
 
 /// A part of an element that is compared as a whole.
@@ -26,18 +26,25 @@ enum Kind {
 }
 
 /// For each configured element, the prior elements that may match.
-pub(in crate::planning) fn prior_candidates(content: Content<'_>, config: &[&Value], prior: &[&Value]) -> Candidates {
+pub(in crate::planning) fn prior_candidates(
+    content: ElementSchema<'_>,
+    config: &[&Value],
+    prior: &[&Value],
+) -> Candidates {
     if config.is_empty() || prior.is_empty() {
         return Candidates::default();
     }
-    let [config, prior] =
-        [config, prior].map(|elements| elements.iter().map(|element| leaves(content, element)).collect::<Vec<_>>());
-    let coarse = groups(prior.iter().map(|leaves| outline(leaves)), config.iter().map(|leaves| outline(leaves)));
-    Candidates::from_groups(coarse.iter().flat_map(|group| refined(group, &config, &prior)))
+    let [config, prior] = [config, prior]
+        .map(|elements| elements.iter().map(|element| collect_leaves(content, element)).collect::<Vec<_>>());
+    let coarse = group_by_features(
+        prior.iter().map(|leaves| coarse_features(leaves)),
+        config.iter().map(|leaves| coarse_features(leaves)),
+    );
+    Candidates::from_groups(coarse.iter().flat_map(|group| refine_group(group, &config, &prior)))
 }
 
 /// The values that only a configuration can set, and the positions of the computed ones.
-fn outline(leaves: &[Leaf<'_>]) -> Features {
+fn coarse_features(leaves: &[Leaf<'_>]) -> Features {
     let mut features = Features::default();
     for leaf in leaves.iter().filter(|leaf| leaf.value.is_known()) {
         match leaf.kind {
@@ -50,7 +57,7 @@ fn outline(leaves: &[Leaf<'_>]) -> Features {
 }
 
 /// Splits a group of prior elements and their candidates by the values that the configuration sets.
-fn refined(coarse: &Group, config: &[Vec<Leaf<'_>>], prior: &[Vec<Leaf<'_>>]) -> Vec<Group> {
+fn refine_group(coarse: &Group, config: &[Vec<Leaf<'_>>], prior: &[Vec<Leaf<'_>>]) -> Vec<Group> {
     let mut by_positions = FxHashMap::<Vec<Position>, Vec<usize>>::default();
     for index in &coarse.patterns {
         by_positions.entry(prior[*index].iter().map(|leaf| leaf.position).collect()).or_default().push(*index);
@@ -68,7 +75,7 @@ fn refined(coarse: &Group, config: &[Vec<Leaf<'_>>], prior: &[Vec<Leaf<'_>>]) ->
         };
         let patterns = coarse.subjects.iter().map(|index| values(config[*index].iter().filter(is_compared)));
         let subjects = members.iter().map(|index| values(prior[*index].iter()));
-        refined.extend(groups(patterns, subjects).into_iter().map(|group| Group {
+        refined.extend(group_by_features(patterns, subjects).into_iter().map(|group| Group {
             patterns: group.patterns.into_iter().map(|at| coarse.subjects[at]).collect(),
             subjects: group.subjects.into_iter().map(|at| members[at]).collect(),
         }));
@@ -80,18 +87,20 @@ fn values<'v>(leaves: impl Iterator<Item = &'v Leaf<'v>>) -> Features {
     Features::of(|features| leaves.for_each(|leaf| features.add(leaf.position, Digest(leaf.value))))
 }
 
-fn leaves<'v>(content: Content<'_>, element: &'v Value) -> Vec<Leaf<'v>> {
+fn collect_leaves<'v>(content: ElementSchema<'_>, element: &'v Value) -> Vec<Leaf<'v>> {
     let mut leaves = Vec::new();
     add_object(content, element, Position::ROOT, &mut leaves);
     leaves
 }
 
-fn add_object<'v>(content: Content<'_>, object: &'v Value, at: Position, leaves: &mut Vec<Leaf<'v>>) {
+fn add_object<'v>(content: ElementSchema<'_>, object: &'v Value, at: Position, leaves: &mut Vec<Leaf<'v>>) {
     for attribute in content.attributes() {
         let Some(value) = object.attribute(&attribute.name) else { continue };
         let position = at.child(&attribute.name);
         match &attribute.ty {
-            AttributeType::Nested(inner) => add_nested(inner.nesting, Content::Object(inner), value, position, leaves),
+            AttributeType::Nested(inner) => {
+                add_nested(inner.nesting, ElementSchema::Object(inner), value, position, leaves)
+            }
             AttributeType::Plain(_) => {
                 let kind = if attribute.computed { Kind::Computed } else { Kind::Configured };
                 leaves.push(Leaf { position, value, kind });
@@ -100,11 +109,17 @@ fn add_object<'v>(content: Content<'_>, object: &'v Value, at: Position, leaves:
     }
     for nested in content.blocks() {
         let Some(value) = object.attribute(&nested.name) else { continue };
-        add_nested(nested.nesting, Content::Block(&nested.block), value, at.child(&nested.name), leaves);
+        add_nested(nested.nesting, ElementSchema::Block(&nested.block), value, at.child(&nested.name), leaves);
     }
 }
 
-fn add_nested<'v>(nesting: Nesting, content: Content<'_>, value: &'v Value, at: Position, leaves: &mut Vec<Leaf<'v>>) {
+fn add_nested<'v>(
+    nesting: Nesting,
+    content: ElementSchema<'_>,
+    value: &'v Value,
+    at: Position,
+    leaves: &mut Vec<Leaf<'v>>,
+) {
     match nesting {
         Nesting::Single | Nesting::Group => add_object(content, value, at, leaves),
         Nesting::List | Nesting::Map => {

@@ -3,7 +3,7 @@ use crate::cty::Path;
 use crate::planning::{Action, decide_action};
 
 fn schema() -> Block {
-    let mut attributes = plain_and_computed();
+    let mut attributes = item_attributes();
     attributes.push(attribute("key", Type::String, "ow"));
     attributes.push(attribute("list", Type::list(Type::String), "o"));
     block(attributes, Vec::new())
@@ -13,7 +13,7 @@ fn state(name: Value, list: &[&str]) -> Value {
     object([
         ("name", name),
         ("id", text("1")),
-        ("key", none()),
+        ("key", null_string()),
         ("list", Value::list(Type::String, list.iter().map(|item| text(item)))),
     ])
 }
@@ -58,7 +58,7 @@ fn rejects_missing_replacement_paths() {
     let path = Path::root().attribute("list").index(1);
     let decision = decide_action(&schema(), &prior, &prior, &[path]);
     assert_eq!(
-        shown(&decision.violations),
+        format_violations(&decision.violations),
         [r#"R7 list[1]: "requires replacement" was indicated for an attribute path that does not exist"#]
     );
 }

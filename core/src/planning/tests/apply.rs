@@ -4,23 +4,23 @@ use crate::planning::Action;
 use crate::planning::rules::{apply_result, final_plan};
 
 fn check(schema: &Block, planned: &Value, actual: &Value) -> Vec<String> {
-    shown(&apply_result(schema, planned, actual))
+    format_violations(&apply_result(schema, planned, actual))
 }
 
-fn one(value: &Value) -> Value {
+fn wrap_value(value: &Value) -> Value {
     object([("x", value.clone())])
 }
 
 /// Checks one attribute of a type.
 fn check_value(planned: &Value, actual: &Value) -> Vec<String> {
     let schema = block(vec![attribute("x", Type::Dynamic, "oc")], Vec::new());
-    check(&schema, &one(planned), &one(actual))
+    check(&schema, &wrap_value(planned), &wrap_value(actual))
 }
 
 #[test]
 fn rejects_changed_existence() {
-    let schema = block(plain_and_computed(), Vec::new());
-    let (null, some) = (Value::null(schema.implied_type()), item(none(), none()));
+    let schema = block(item_attributes(), Vec::new());
+    let (null, some) = (Value::null(schema.implied_type()), item(null_string(), null_string()));
     assert_eq!(check(&schema, &null, &some), ["R11 root object was absent, but now present"]);
     assert_eq!(check(&schema, &some, &null), ["R11 root object was present, but now absent"]);
     assert_eq!(check(&schema, &null, &null), [""; 0]);
@@ -34,12 +34,12 @@ fn rejects_changed_values() {
     let cases = [
         (text("a"), text("a"), vec![]),
         (text("a"), text("b"), vec![r#"R11 x: was "a", but now "b""#]),
-        (text("a"), none(), vec![r#"R11 x: was "a", but now null"#]),
-        (none(), text("a"), vec![r#"R11 x: was null, but now "a""#]),
-        (none(), none(), vec![]),
+        (text("a"), null_string(), vec![r#"R11 x: was "a", but now null"#]),
+        (null_string(), text("a"), vec![r#"R11 x: was null, but now "a""#]),
+        (null_string(), null_string(), vec![]),
         (text("a"), unknown(), vec!["R11 x: was known, but now unknown"]),
         (unknown(), text("a"), vec![]),
-        (unknown(), none(), vec![]),
+        (unknown(), null_string(), vec![]),
         (unknown(), Value::bool(true), vec!["R11 x: wrong final value type: string is required, but received bool"]),
         (Value::unknown(Type::Dynamic), Value::bool(true), vec![]),
         (Value::null(Type::Dynamic), Value::bool(true), vec![]),
@@ -82,7 +82,7 @@ fn enforces_refinements() {
     let cases = [
         (Type::String, prefix("b-"), text("b-1"), true),
         (Type::String, prefix("b-"), text("c-1"), false),
-        (Type::String, prefix("b-"), none(), false),
+        (Type::String, prefix("b-"), null_string(), false),
         (Type::Number, between.clone(), Value::number(1), true),
         (Type::Number, between.clone(), Value::number(2), false),
         (Type::Number, between.clone(), Value::number(0), false),
@@ -102,56 +102,59 @@ fn enforces_refinements() {
 fn violations_hide_sensitive_values() {
     let vague = ["R11 x: inconsistent values for sensitive attribute"];
     let schema = block(vec![attribute("x", Type::String, "os")], Vec::new());
-    assert_eq!(check(&schema, &one(&text("hunter2")), &one(&text("b"))), vague);
+    assert_eq!(check(&schema, &wrap_value(&text("hunter2")), &wrap_value(&text("b"))), vague);
     assert_eq!(check_value(&text("hunter2").with_marks(Marks::SENSITIVE), &text("b")), vague);
     let inner = vec![attribute("pin", Type::String, "os")];
     let schema = block(Vec::new(), vec![nested_block("x", Nesting::Set, inner)]);
-    let pins = |pin| one(&Value::set(Type::object([("pin", Type::String)]), [object([("pin", text(pin))])]));
+    let pins = |pin| wrap_value(&Value::set(Type::object([("pin", Type::String)]), [object([("pin", text(pin))])]));
     let found = check(&schema, &pins("hunter2"), &pins("hunter3"));
     assert!(found.len() == 1 && !found[0].contains("hunter"), "{found:?}");
 }
 
 #[test]
 fn checks_nested_blocks() {
-    let schema = |nesting| block(Vec::new(), vec![nested_block("x", nesting, plain_and_computed())]);
+    let schema = |nesting| block(Vec::new(), vec![nested_block("x", nesting, item_attributes())]);
     for nesting in [Nesting::List, Nesting::Set, Nesting::Map] {
-        let planned = one(&items(nesting, [item(text("a"), unknown())]));
-        let filled = one(&items(nesting, [item(text("a"), text("1"))]));
+        let planned = wrap_value(&items(nesting, [item(text("a"), unknown())]));
+        let filled = wrap_value(&items(nesting, [item(text("a"), text("1"))]));
         let schema = schema(nesting);
         assert_eq!(check(&schema, &planned, &filled), [""; 0], "{nesting:?}");
-        let more = one(&items(nesting, [item(text("a"), text("1")), item(text("b"), text("2"))]));
+        let more = wrap_value(&items(nesting, [item(text("a"), text("1")), item(text("b"), text("2"))]));
         assert!(!check(&schema, &planned, &more).is_empty(), "{nesting:?}");
-        let unknown = one(&Value::unknown(nesting.wrap(item_type())));
+        let unknown = wrap_value(&Value::unknown(nesting.wrap(item_type())));
         assert_eq!(check(&schema, &unknown, &more), [""; 0], "{nesting:?}");
     }
     let (two, one_left) = (
-        one(&items(Nesting::List, [item(none(), none()), item(none(), none())])),
-        one(&items(Nesting::List, [item(none(), none())])),
+        wrap_value(&items(Nesting::List, [item(null_string(), null_string()), item(null_string(), null_string())])),
+        wrap_value(&items(Nesting::List, [item(null_string(), null_string())])),
     );
     assert_eq!(check(&schema(Nesting::List), &two, &one_left), ["R11 x: block count changed from 2 to 1"]);
-    let gone = one(&Value::null(item_type()));
-    let there = one(&item(text("a"), none()));
+    let gone = wrap_value(&Value::null(item_type()));
+    let there = wrap_value(&item(text("a"), null_string()));
     assert_eq!(check(&schema(Nesting::Single), &there, &gone), ["R11 x: was present, but now absent"]);
-    assert_eq!(check(&schema(Nesting::Single), &one(&Value::unknown(item_type())), &gone), [""; 0]);
+    assert_eq!(check(&schema(Nesting::Single), &wrap_value(&Value::unknown(item_type())), &gone), [""; 0]);
 }
 
 #[test]
 fn rejects_null_computed_blocks() {
-    let mut blocks = nested_block("x", Nesting::List, plain_and_computed());
+    let mut blocks = nested_block("x", Nesting::List, item_attributes());
     blocks.block.computed = true;
     let schema = block(Vec::new(), vec![blocks]);
     let ty = Type::list(item_type());
-    let unknown = one(&Value::unknown(ty.clone()));
-    assert_eq!(check(&schema, &unknown, &one(&Value::null(ty))), ["R11 x: null block value after apply"]);
-    assert_eq!(check(&schema, &unknown, &one(&items(Nesting::List, [item(none(), none())]))), [""; 0]);
+    let unknown = wrap_value(&Value::unknown(ty.clone()));
+    assert_eq!(check(&schema, &unknown, &wrap_value(&Value::null(ty))), ["R11 x: null block value after apply"]);
+    assert_eq!(
+        check(&schema, &unknown, &wrap_value(&items(Nesting::List, [item(null_string(), null_string())]))),
+        [""; 0]
+    );
 }
 
 #[test]
 fn checks_final_plan_consistency() {
-    let schema = block(plain_and_computed(), Vec::new());
+    let schema = block(item_attributes(), Vec::new());
     let first = item(text("a"), unknown());
     let last = |first_action, last_action, last: &Value| {
-        shown(&final_plan(&schema, (first_action, &first), (last_action, last)))
+        format_violations(&final_plan(&schema, (first_action, &first), (last_action, last)))
     };
     let same = item(text("a"), text("1"));
     assert_eq!(last(Action::Update, Action::Update, &same), [""; 0]);

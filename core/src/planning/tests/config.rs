@@ -15,7 +15,7 @@ fn nulls_missing_attributes_and_converts_values() {
             attribute("id", Type::String, "c"),
             attribute("any", Type::Dynamic, "o"),
         ],
-        vec![nested_block("list", Nesting::List, plain_and_computed())],
+        vec![nested_block("list", Nesting::List, item_attributes())],
     );
     let any = object([("k", Value::tuple([Value::number(1), text("x")]))]);
     let written = object([
@@ -28,9 +28,9 @@ fn nulls_missing_attributes_and_converts_values() {
         ("name", text("5")),
         ("count", Value::null(Type::Number)),
         ("tags", Value::list(Type::String, [text("a"), text("true")])),
-        ("id", none()),
+        ("id", null_string()),
         ("any", any),
-        ("list", items(Nesting::List, [item(text("n"), none())])),
+        ("list", items(Nesting::List, [item(text("n"), null_string())])),
     ]);
     let config = conform_config(&schema, &written).unwrap();
     assert_eq!(config, expected);
@@ -78,9 +78,9 @@ fn reports_all_errors_with_paths() {
 #[test]
 fn rejects_required_nulls_and_invalid_shapes() {
     let schema = block(vec![attribute("path", Type::String, "r")], Vec::new());
-    assert_eq!(problems(&schema, &object([("path", none())])).len(), 1);
+    assert_eq!(problems(&schema, &object([("path", null_string())])).len(), 1);
     assert_eq!(problems(&schema, &text("x")), ["expected an object, found a string"]);
-    let blocks = block(Vec::new(), vec![nested_block("x", Nesting::Map, plain_and_computed())]);
+    let blocks = block(Vec::new(), vec![nested_block("x", Nesting::Map, item_attributes())]);
     let found = problems(&blocks, &object([("x", text("y"))]));
     assert_eq!(found, [r#"x: inappropriate value for "x": a map is required, not a string"#]);
 }
@@ -88,7 +88,7 @@ fn rejects_required_nulls_and_invalid_shapes() {
 #[test]
 fn preserves_unknown_values_and_marks() {
     let schema = block(
-        vec![attribute("path", Type::String, "r"), nested("n", Nesting::List, "o", plain_and_computed())],
+        vec![attribute("path", Type::String, "r"), nested("n", Nesting::List, "o", item_attributes())],
         Vec::new(),
     );
     let secret = text("s").with_marks(crate::cty::Marks::SECRET);

@@ -14,14 +14,14 @@ use crate::schema::{Attribute, Block, NestedBlock, Nesting};
 
 /// An attribute with flags: `r`equired, `o`ptional, `c`omputed, `s`ensitive, `w`rite-only.
 fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
-    flagged(Attribute::new(name, ty), flags)
+    with_flags(Attribute::new(name, ty), flags)
 }
 
 fn nested(name: &str, nesting: Nesting, flags: &str, attributes: Vec<Attribute>) -> Attribute {
-    flagged(Attribute::nested(name, nesting, attributes), flags)
+    with_flags(Attribute::nested(name, nesting, attributes), flags)
 }
 
-fn flagged(mut attribute: Attribute, flags: &str) -> Attribute {
+fn with_flags(mut attribute: Attribute, flags: &str) -> Attribute {
     attribute.required = flags.contains('r');
     attribute.optional = flags.contains('o');
     attribute.computed = flags.contains('c');
@@ -39,7 +39,7 @@ fn nested_block(name: &str, nesting: Nesting, attributes: Vec<Attribute>) -> Nes
 }
 
 /// A string and a computed string: what most cases need.
-fn plain_and_computed() -> Vec<Attribute> {
+fn item_attributes() -> Vec<Attribute> {
     vec![attribute("name", Type::String, "o"), attribute("id", Type::String, "oc")]
 }
 
@@ -47,7 +47,7 @@ fn text(text: &str) -> Value {
     Value::string(text)
 }
 
-fn none() -> Value {
+fn null_string() -> Value {
     Value::null(Type::String)
 }
 
@@ -59,7 +59,7 @@ fn object<const N: usize>(attributes: [(&str, Value); N]) -> Value {
     Value::object(attributes)
 }
 
-/// An object of [`plain_and_computed`].
+/// An object of [`item_attributes`].
 fn item(name: Value, id: Value) -> Value {
     object([("name", name), ("id", id)])
 }
@@ -78,6 +78,6 @@ fn items<const N: usize>(nesting: Nesting, items: [Value; N]) -> Value {
 }
 
 /// Violations as text with their rule's number.
-fn shown(violations: &[super::rules::Violation]) -> Vec<String> {
+fn format_violations(violations: &[super::rules::Violation]) -> Vec<String> {
     violations.iter().map(|violation| format!("{} {violation}", violation.rule.code())).collect()
 }

@@ -3,18 +3,18 @@ use crate::cty::Marks;
 use crate::planning::rules::plan_result;
 
 fn check(schema: &Block, prior: &Value, config: &Value, planned: &Value) -> Vec<String> {
-    shown(&plan_result(schema, prior, config, planned))
+    format_violations(&plan_result(schema, prior, config, planned))
 }
 
-fn one(value: &Value) -> Value {
+fn wrap_value(value: &Value) -> Value {
     object([("x", value.clone())])
 }
 
 #[test]
 fn existence_must_match_config() {
-    let schema = block(plain_and_computed(), Vec::new());
+    let schema = block(item_attributes(), Vec::new());
     let null = Value::null(schema.implied_type());
-    let some = item(text("a"), none());
+    let some = item(text("a"), null_string());
     assert_eq!(check(&schema, &null, &some, &null), ["R2 planned for absence but config wants existence"]);
     assert_eq!(check(&schema, &some, &null, &some), ["R2 planned for existence but config wants absence"]);
     assert_eq!(check(&schema, &some, &null, &null), [""; 0]);
@@ -24,7 +24,7 @@ fn existence_must_match_config() {
 #[test]
 fn attributes_must_match_config() {
     let (a, b, c) = (&text("a"), &text("b"), &text("c"));
-    let (null, open) = (&none(), &unknown());
+    let (null, open) = (&null_string(), &unknown());
     let refined = &Value::unknown_refined(Type::String, crate::cty::Refinement::not_null());
     // flags, prior, config, planned, what is wrong
     let cases: &[(&str, &Value, &Value, &Value, &str)] = &[
@@ -52,7 +52,7 @@ fn attributes_must_match_config() {
     ];
     for (flags, prior, config, planned, wrong) in cases {
         let schema = block(vec![attribute("x", Type::String, flags)], Vec::new());
-        let found = check(&schema, &one(prior), &one(config), &one(planned));
+        let found = check(&schema, &wrap_value(prior), &wrap_value(config), &wrap_value(planned));
         let expected: Vec<&str> = (!wrong.is_empty()).then_some(*wrong).into_iter().collect();
         assert_eq!(found, expected, "{flags}: {prior:?} {config:?} {planned:?}");
     }
@@ -61,24 +61,25 @@ fn attributes_must_match_config() {
 #[test]
 fn violations_hide_marked_values() {
     let schema = block(vec![attribute("x", Type::String, "o")], Vec::new());
-    let config = one(&text("hunter2").with_marks(Marks::SECRET));
-    let found = check(&schema, &one(&none()), &config, &one(&text("other")));
+    let config = wrap_value(&text("hunter2").with_marks(Marks::SECRET));
+    let found = check(&schema, &wrap_value(&null_string()), &config, &wrap_value(&text("other")));
     assert_eq!(found, ["R3 x: sensitive planned value does not match config value"]);
 }
 
 #[test]
 fn checks_nested_attributes() {
-    let one_item = |nesting, name| one(&items(nesting, [item(text(name), none())]));
-    let two_items = |nesting| one(&items(nesting, [item(text("a"), none()), item(text("b"), none())]));
+    let one_item = |nesting, name| wrap_value(&items(nesting, [item(text(name), null_string())]));
+    let two_items =
+        |nesting| wrap_value(&items(nesting, [item(text("a"), null_string()), item(text("b"), null_string())]));
     for (nesting, place) in [(Nesting::List, "x[0]"), (Nesting::Map, "x[\"a\"]"), (Nesting::Single, "x")] {
-        let schema = block(vec![nested("x", nesting, "o", plain_and_computed())], Vec::new());
-        let prior = one(&Value::null(nesting.wrap(item_type())));
+        let schema = block(vec![nested("x", nesting, "o", item_attributes())], Vec::new());
+        let prior = wrap_value(&Value::null(nesting.wrap(item_type())));
         let config = one_item(nesting, "a");
-        let computed = one(&items(nesting, [item(text("a"), unknown())]));
+        let computed = wrap_value(&items(nesting, [item(text("a"), unknown())]));
         assert_eq!(check(&schema, &prior, &config, &computed), [""; 0], "{nesting:?}");
         let wrong = check(&schema, &prior, &config, &one_item(nesting, "z"));
         assert_eq!(wrong, [format!("R3 {place}.name: planned value \"z\" does not match config value \"a\"")]);
-        let unknown = one(&Value::unknown(nesting.wrap(item_type())));
+        let unknown = wrap_value(&Value::unknown(nesting.wrap(item_type())));
         assert_eq!(check(&schema, &prior, &config, &unknown), ["R4 x: planned unknown for configured value"]);
         assert_eq!(check(&schema, &prior, &config, &prior), ["R4 x: planned for absence but config wants existence"]);
         if nesting != Nesting::Single {
@@ -90,20 +91,20 @@ fn checks_nested_attributes() {
 
 #[test]
 fn checks_set_length_bounds() {
-    let schema = block(vec![nested("x", Nesting::Set, "o", plain_and_computed())], Vec::new());
-    let set = |items: Vec<Value>| one(&Value::set(item_type(), items));
-    let config = set(vec![item(text("a"), none()), item(text("b"), none())]);
-    let prior = one(&Value::null(Type::set(item_type())));
+    let schema = block(vec![nested("x", Nesting::Set, "o", item_attributes())], Vec::new());
+    let set = |items: Vec<Value>| wrap_value(&Value::set(item_type(), items));
+    let config = set(vec![item(text("a"), null_string()), item(text("b"), null_string())]);
+    let prior = wrap_value(&Value::null(Type::set(item_type())));
     let open = set(vec![item(text("a"), unknown()), item(text("b"), unknown())]);
     assert_eq!(check(&schema, &prior, &config, &open), [""; 0]);
-    let fewer = set(vec![item(text("a"), none())]);
+    let fewer = set(vec![item(text("a"), null_string())]);
     assert_eq!(check(&schema, &prior, &config, &fewer), ["R4 x: count in plan (1) disagrees with count in config (2)"]);
 }
 
 #[test]
 fn map_keys_must_match_config() {
-    let schema = block(vec![nested("x", Nesting::Map, "o", plain_and_computed())], Vec::new());
-    let map = |key| one(&Value::map(item_type(), [(key, item(none(), none()))]));
+    let schema = block(vec![nested("x", Nesting::Map, "o", item_attributes())], Vec::new());
+    let map = |key| wrap_value(&Value::map(item_type(), [(key, item(null_string(), null_string()))]));
     assert_eq!(
         check(&schema, &map("a"), &map("a"), &map("b")),
         [
@@ -116,34 +117,37 @@ fn map_keys_must_match_config() {
 #[test]
 fn checks_nested_blocks() {
     for (nesting, name) in [(Nesting::List, "list"), (Nesting::Set, "set"), (Nesting::Map, "map")] {
-        let schema = block(Vec::new(), vec![nested_block("x", nesting, plain_and_computed())]);
+        let schema = block(Vec::new(), vec![nested_block("x", nesting, item_attributes())]);
         let ty = nesting.wrap(item_type());
-        let config = one(&items(nesting, [item(text("a"), none())]));
-        let prior = one(&items(nesting, []));
-        let null = one(&Value::null(ty.clone()));
+        let config = wrap_value(&items(nesting, [item(text("a"), null_string())]));
+        let prior = wrap_value(&items(nesting, []));
+        let null = wrap_value(&Value::null(ty.clone()));
         let must = format!(
             "R5 x: attribute representing a {name} of nested blocks must be empty to indicate no blocks, not null"
         );
         assert_eq!(check(&schema, &prior, &config, &null), [must]);
-        let open = one(&Value::unknown(ty));
+        let open = wrap_value(&Value::unknown(ty));
         assert_eq!(check(&schema, &prior, &config, &open), ["R5 x: planned unknown value for non-computed block"]);
         assert_eq!(check(&schema, &prior, &open, &open), [""; 0]);
         assert_eq!(check(&schema, &prior, &open, &prior).len(), 1, "an unknown dynamic block cannot be planned");
-        let element = one(&items(nesting, [Value::unknown(item_type())]));
+        let element = wrap_value(&items(nesting, [Value::unknown(item_type())]));
         let found = check(&schema, &prior, &config, &element);
         assert_eq!(found.len(), 1);
         assert!(found[0].contains("element representing nested block must not be unknown itself"), "{found:?}");
-        let computed = one(&items(nesting, [item(text("a"), unknown())]));
+        let computed = wrap_value(&items(nesting, [item(text("a"), unknown())]));
         assert_eq!(check(&schema, &prior, &config, &computed), [""; 0]);
     }
-    let schema = block(Vec::new(), vec![nested_block("x", Nesting::List, plain_and_computed())]);
-    let (none_there, one_there) = (one(&items(Nesting::List, [])), one(&items(Nesting::List, [item(none(), none())])));
+    let schema = block(Vec::new(), vec![nested_block("x", Nesting::List, item_attributes())]);
+    let (none_there, one_there) = (
+        wrap_value(&items(Nesting::List, [])),
+        wrap_value(&items(Nesting::List, [item(null_string(), null_string())])),
+    );
     assert_eq!(
         check(&schema, &none_there, &one_there, &none_there),
         ["R5 x: block count in plan (0) disagrees with count in config (1)"]
     );
-    let schema = block(Vec::new(), vec![nested_block("x", Nesting::Map, plain_and_computed())]);
-    let map = |key| one(&Value::map(item_type(), [(key, item(none(), none()))]));
+    let schema = block(Vec::new(), vec![nested_block("x", Nesting::Map, item_attributes())]);
+    let map = |key| wrap_value(&Value::map(item_type(), [(key, item(null_string(), null_string()))]));
     assert_eq!(
         check(&schema, &map("a"), &map("a"), &map("b")),
         [
@@ -155,11 +159,12 @@ fn checks_nested_blocks() {
 
 #[test]
 fn omitted_computed_blocks_accept_any_plan() {
-    let mut blocks = nested_block("x", Nesting::List, plain_and_computed());
+    let mut blocks = nested_block("x", Nesting::List, item_attributes());
     blocks.block.computed = true;
     let schema = block(Vec::new(), vec![blocks]);
-    let (null, open) = (one(&Value::null(Type::list(item_type()))), one(&Value::unknown(Type::list(item_type()))));
-    let filled = one(&items(Nesting::List, [item(text("a"), none())]));
+    let (null, open) =
+        (wrap_value(&Value::null(Type::list(item_type()))), wrap_value(&Value::unknown(Type::list(item_type()))));
+    let filled = wrap_value(&items(Nesting::List, [item(text("a"), null_string())]));
     assert_eq!(check(&schema, &null, &null, &filled), [""; 0]);
     assert_eq!(check(&schema, &null, &null, &open), [""; 0]);
     assert_eq!(check(&schema, &null, &filled, &open), ["R5 x: planned unknown value for configured block"]);
@@ -169,8 +174,8 @@ fn omitted_computed_blocks_accept_any_plan() {
 fn violations_hide_sensitive_block_attributes() {
     let schema = block(Vec::new(), vec![nested_block("x", Nesting::List, vec![attribute("pin", Type::String, "os")])]);
     let ty = Type::object([("pin", Type::String)]);
-    let planned = one(&Value::list(ty.clone(), [object([("pin", text("hunter2"))])]));
-    let config = one(&Value::unknown(Type::list(ty)));
+    let planned = wrap_value(&Value::list(ty.clone(), [object([("pin", text("hunter2"))])]));
+    let config = wrap_value(&Value::unknown(Type::list(ty)));
     let found = check(&schema, &config, &config, &planned);
     assert!(found.len() == 1 && !found[0].contains("hunter2") && found[0].contains("(sensitive)"), "{found:?}");
 }

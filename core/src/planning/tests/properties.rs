@@ -71,12 +71,12 @@ pub(super) enum Role {
     State,
 }
 
-fn value_of(ty: &Type) -> BoxedStrategy<Value> {
+fn any_value(ty: &Type) -> BoxedStrategy<Value> {
     match ty {
         Type::Bool => any::<bool>().prop_map(Value::bool).boxed(),
         Type::List(element) | Type::Set(element) => {
             let ty = ty.clone();
-            prop::collection::vec(value_of(element), 0..3)
+            prop::collection::vec(any_value(element), 0..3)
                 .prop_map(move |items| match &ty {
                     Type::Set(element) => Value::set((**element).clone(), items),
                     _ => Value::list(ty.element().unwrap().clone(), items),
@@ -85,7 +85,7 @@ fn value_of(ty: &Type) -> BoxedStrategy<Value> {
         }
         Type::Map(element) => {
             let ty = (**element).clone();
-            prop::collection::btree_map("[ab]", value_of(element), 0..3)
+            prop::collection::btree_map("[ab]", any_value(element), 0..3)
                 .prop_map(move |entries| Value::map(ty.clone(), entries))
                 .boxed()
         }
@@ -100,9 +100,9 @@ fn attribute_value(attribute: &Attribute, role: Role) -> BoxedStrategy<Value> {
         return null.boxed();
     }
     let some = match &attribute.ty {
-        AttributeType::Plain(ty) => value_of(ty),
+        AttributeType::Plain(ty) => any_value(ty),
         AttributeType::Nested(nested) => {
-            objects(nested.nesting, nested.object_type(), object_of(&nested.attributes, role))
+            objects(nested.nesting, nested.object_type(), any_object(&nested.attributes, role))
         }
     };
     let unknown = if role == Role::Config { 1 } else { 0 };
@@ -110,7 +110,7 @@ fn attribute_value(attribute: &Attribute, role: Role) -> BoxedStrategy<Value> {
     prop_oneof![4 => some, nulls => null, unknown => Just(Value::unknown(ty))].boxed()
 }
 
-fn object_of(attributes: &[Attribute], role: Role) -> BoxedStrategy<Value> {
+fn any_object(attributes: &[Attribute], role: Role) -> BoxedStrategy<Value> {
     let names: Vec<_> = attributes.iter().map(|attribute| attribute.name.clone()).collect();
     let values: Vec<_> = attributes.iter().map(|attribute| attribute_value(attribute, role)).collect();
     values.prop_map(move |values| Value::object(names.iter().cloned().zip(values))).boxed()
@@ -146,14 +146,14 @@ pub(super) fn block_value(schema: &Block, role: Role) -> BoxedStrategy<Value> {
             }
         })
         .collect();
-    (object_of(&schema.attributes, role), blocks)
+    (any_object(&schema.attributes, role), blocks)
         .prop_map(move |(object, blocks)| {
             names.iter().cloned().zip(blocks).fold(object, |object, (name, value)| object.with_attribute(name, value))
         })
         .boxed()
 }
 
-fn change() -> impl Strategy<Value = (Block, Value, Value)> {
+fn any_change() -> impl Strategy<Value = (Block, Value, Value)> {
     schema(2).prop_flat_map(|mut schema| {
         // At the root only: write-only attributes are not allowed in sets, whose elements would fall together without.
         schema.attributes.push(attribute("secret", Type::String, "ow"));
@@ -168,7 +168,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
 
     #[test]
-    fn proposed_state_is_valid_plan((schema, prior, config) in change()) {
+    fn proposed_state_is_valid_plan((schema, prior, config) in any_change()) {
         let proposed = proposed_new_state(&schema, &prior, &config);
         prop_assert_eq!(object_conforms(&schema, &proposed), vec![]);
         let planned = write_only_nulled(&schema, &proposed);
@@ -177,7 +177,7 @@ proptest! {
     }
 
     #[test]
-    fn plan_is_consistent_with_itself((schema, prior, config) in change()) {
+    fn plan_is_consistent_with_itself((schema, prior, config) in any_change()) {
         let planned = proposed_new_state(&schema, &prior, &config);
         prop_assert_eq!(final_plan(&schema, (Action::Update, &planned), (Action::Update, &planned)), vec![]);
         let applied = crate::planning::unknowns_as_null(&planned);
@@ -185,7 +185,7 @@ proptest! {
     }
 
     #[test]
-    fn proposed_state_is_idempotent((schema, prior, config) in change()) {
+    fn proposed_state_is_idempotent((schema, prior, config) in any_change()) {
         let once = proposed_new_state(&schema, &prior, &config);
         // An element of a set may find another prior element once the first round has filled in computed parts, so
         // only schemas without sets of objects settle at once.
@@ -196,12 +196,12 @@ proptest! {
 }
 
 fn has_object_sets(schema: &Block) -> bool {
-    fn in_attributes(attributes: &[Attribute]) -> bool {
+    fn has_set_attribute(attributes: &[Attribute]) -> bool {
         attributes.iter().any(|attribute| match &attribute.ty {
             AttributeType::Plain(_) => false,
-            AttributeType::Nested(nested) => nested.nesting == Nesting::Set || in_attributes(&nested.attributes),
+            AttributeType::Nested(nested) => nested.nesting == Nesting::Set || has_set_attribute(&nested.attributes),
         })
     }
-    in_attributes(&schema.attributes)
+    has_set_attribute(&schema.attributes)
         || schema.blocks.iter().any(|nested| nested.nesting == Nesting::Set || has_object_sets(&nested.block))
 }

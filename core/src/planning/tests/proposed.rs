@@ -1,13 +1,13 @@
 use super::*;
 use crate::planning::{empty_block, proposed_new_state, unset_computed_blocks};
 
-fn in_one(name: &str, value: Value) -> Value {
+fn wrap_attribute(name: &str, value: Value) -> Value {
     object([(name, value)])
 }
 
 #[test]
 fn handles_null_prior_and_config() {
-    let schema = block(plain_and_computed(), vec![nested_block("list", Nesting::List, plain_and_computed())]);
+    let schema = block(item_attributes(), vec![nested_block("list", Nesting::List, item_attributes())]);
     let null = Value::null(schema.implied_type());
     assert_eq!(proposed_new_state(&schema, &null, &null), null);
     let prior = empty_block(&schema).with_attribute("name", text("n"));
@@ -18,12 +18,12 @@ fn handles_null_prior_and_config() {
 
 #[test]
 fn unset_computed_attributes_use_prior() {
-    let schema = block(plain_and_computed(), Vec::new());
+    let schema = block(item_attributes(), Vec::new());
     let cases = [
-        (item(text("old"), text("1")), item(text("new"), none()), item(text("new"), text("1"))),
-        (item(text("old"), text("1")), item(none(), text("2")), item(none(), text("2"))),
+        (item(text("old"), text("1")), item(text("new"), null_string()), item(text("new"), text("1"))),
+        (item(text("old"), text("1")), item(null_string(), text("2")), item(null_string(), text("2"))),
         (item(text("old"), text("1")), item(unknown(), unknown()), item(unknown(), unknown())),
-        (item(text("old"), none()), item(text("old"), none()), item(text("old"), none())),
+        (item(text("old"), null_string()), item(text("old"), null_string()), item(text("old"), null_string())),
     ];
     for (prior, config, expected) in cases {
         assert_eq!(proposed_new_state(&schema, &prior, &config), expected, "{prior:?} and {config:?}");
@@ -33,17 +33,22 @@ fn unset_computed_attributes_use_prior() {
 #[test]
 fn merges_collections_by_element() {
     for nesting in [Nesting::List, Nesting::Set, Nesting::Map] {
-        let as_blocks = block(Vec::new(), vec![nested_block("x", nesting, plain_and_computed())]);
-        let as_attribute = block(vec![nested("x", nesting, "o", plain_and_computed())], Vec::new());
+        let as_blocks = block(Vec::new(), vec![nested_block("x", nesting, item_attributes())]);
+        let as_attribute = block(vec![nested("x", nesting, "o", item_attributes())], Vec::new());
         for schema in [as_blocks, as_attribute] {
-            let prior = in_one("x", items(nesting, [item(text("a"), text("1")), item(text("b"), text("2"))]));
-            let config = in_one(
+            let prior = wrap_attribute("x", items(nesting, [item(text("a"), text("1")), item(text("b"), text("2"))]));
+            let config = wrap_attribute(
                 "x",
-                items(nesting, [item(text("a"), none()), item(text("b"), none()), item(text("c"), none())]),
+                items(
+                    nesting,
+                    [item(text("a"), null_string()), item(text("b"), null_string()), item(text("c"), null_string())],
+                ),
             );
-            let expected =
-                items(nesting, [item(text("a"), text("1")), item(text("b"), text("2")), item(text("c"), none())]);
-            assert_eq!(proposed_new_state(&schema, &prior, &config), in_one("x", expected), "{nesting:?}");
+            let expected = items(
+                nesting,
+                [item(text("a"), text("1")), item(text("b"), text("2")), item(text("c"), null_string())],
+            );
+            assert_eq!(proposed_new_state(&schema, &prior, &config), wrap_attribute("x", expected), "{nesting:?}");
         }
     }
 }
@@ -51,34 +56,34 @@ fn merges_collections_by_element() {
 #[test]
 fn matches_lists_by_index_sets_by_content() {
     let prior = [item(text("a"), text("1")), item(text("b"), text("2"))];
-    let config = [item(text("b"), none()), item(text("a"), none())];
-    let schema = |nesting| block(vec![nested("x", nesting, "o", plain_and_computed())], Vec::new());
+    let config = [item(text("b"), null_string()), item(text("a"), null_string())];
+    let schema = |nesting| block(vec![nested("x", nesting, "o", item_attributes())], Vec::new());
     let proposed = |nesting: Nesting| {
         let (prior, config) = (items(nesting, prior.clone()), items(nesting, config.clone()));
-        proposed_new_state(&schema(nesting), &in_one("x", prior), &in_one("x", config))
+        proposed_new_state(&schema(nesting), &wrap_attribute("x", prior), &wrap_attribute("x", config))
     };
     let swapped = [item(text("b"), text("1")), item(text("a"), text("2"))];
-    assert_eq!(proposed(Nesting::List), in_one("x", items(Nesting::List, swapped)));
-    assert_eq!(proposed(Nesting::Set), in_one("x", items(Nesting::Set, prior.clone())));
+    assert_eq!(proposed(Nesting::List), wrap_attribute("x", items(Nesting::List, swapped)));
+    assert_eq!(proposed(Nesting::Set), wrap_attribute("x", items(Nesting::Set, prior.clone())));
 }
 
 #[test]
 fn changed_set_element_ignores_prior() {
-    let schema = block(vec![nested("x", Nesting::Set, "o", plain_and_computed())], Vec::new());
-    let prior = in_one("x", items(Nesting::Set, [item(text("a"), text("1"))]));
-    for config in [item(text("b"), none()), item(text("a"), text("9"))] {
-        let config = in_one("x", items(Nesting::Set, [config]));
+    let schema = block(vec![nested("x", Nesting::Set, "o", item_attributes())], Vec::new());
+    let prior = wrap_attribute("x", items(Nesting::Set, [item(text("a"), text("1"))]));
+    for config in [item(text("b"), null_string()), item(text("a"), text("9"))] {
+        let config = wrap_attribute("x", items(Nesting::Set, [config]));
         assert_eq!(proposed_new_state(&schema, &prior, &config), config);
     }
 }
 
 #[test]
 fn uses_prior_set_element_once() {
-    let schema = block(vec![nested("x", Nesting::Set, "o", plain_and_computed())], Vec::new());
-    let prior = in_one("x", items(Nesting::Set, [item(text("a"), text("1"))]));
+    let schema = block(vec![nested("x", Nesting::Set, "o", item_attributes())], Vec::new());
+    let prior = wrap_attribute("x", items(Nesting::Set, [item(text("a"), text("1"))]));
     // Both configured elements could have become the prior one.
-    let config = in_one("x", items(Nesting::Set, [item(text("a"), text("1")), item(text("a"), none())]));
-    let expected = items(Nesting::Set, [item(text("a"), text("1")), item(text("a"), none())]);
+    let config = wrap_attribute("x", items(Nesting::Set, [item(text("a"), text("1")), item(text("a"), null_string())]));
+    let expected = items(Nesting::Set, [item(text("a"), text("1")), item(text("a"), null_string())]);
     let proposed = proposed_new_state(&schema, &prior, &config);
     assert_eq!(proposed.attribute("x").map(|set| set.children().count()), Some(2), "{proposed:?} not {expected:?}");
 }
@@ -89,8 +94,8 @@ fn nested_sets_must_match_exactly() {
     let schema = block(vec![nested("x", Nesting::Set, "o", inner.clone())], Vec::new());
     let ty = Type::object([("name", Type::String), ("tags", Type::set(Type::String))]);
     let element = |tags| object([("name", text("a")), ("tags", tags)]);
-    let prior = in_one("x", Value::set(ty.clone(), [element(Value::set(Type::String, [text("t")]))]));
-    let config = in_one("x", Value::set(ty, [element(Value::null(Type::set(Type::String)))]));
+    let prior = wrap_attribute("x", Value::set(ty.clone(), [element(Value::set(Type::String, [text("t")]))]));
+    let config = wrap_attribute("x", Value::set(ty, [element(Value::null(Type::set(Type::String)))]));
     assert_eq!(proposed_new_state(&schema, &prior, &config), config);
 }
 
@@ -99,8 +104,8 @@ fn preserves_only_fully_computed_nested_attributes() {
     let with = |inner: &str| {
         block(vec![nested("x", Nesting::Single, "oc", vec![attribute("name", Type::String, inner)])], vec![])
     };
-    let prior = in_one("x", object([("name", text("a"))]));
-    let config = in_one("x", Value::null(Type::object([("name", Type::String)])));
+    let prior = wrap_attribute("x", object([("name", text("a"))]));
+    let config = wrap_attribute("x", Value::null(Type::object([("name", Type::String)])));
     assert_eq!(proposed_new_state(&with("oc"), &prior, &config), prior);
     assert_eq!(proposed_new_state(&with("o"), &prior, &config), config, "somebody removed it from the configuration");
 }
@@ -108,13 +113,13 @@ fn preserves_only_fully_computed_nested_attributes() {
 #[test]
 fn preserves_unknown_and_null_collections() {
     let schema = block(
-        vec![nested("attr", Nesting::List, "o", plain_and_computed())],
+        vec![nested("attr", Nesting::List, "o", item_attributes())],
         vec![
-            nested_block("blocks", Nesting::List, plain_and_computed()),
-            nested_block("one", Nesting::Single, plain_and_computed()),
+            nested_block("blocks", Nesting::List, item_attributes()),
+            nested_block("one", Nesting::Single, item_attributes()),
         ],
     );
-    let list = |value| items(Nesting::List, [item(value, none())]);
+    let list = |value| items(Nesting::List, [item(value, null_string())]);
     let prior = object([("attr", list(text("a"))), ("blocks", list(text("a"))), ("one", item(text("a"), text("1")))]);
     let config = object([
         ("attr", Value::null(Type::list(item_type()))),
@@ -138,35 +143,40 @@ fn dynamic_blocks_use_tuples_and_objects() {
             ("map", object([("k", element(Value::number(1), id()))])),
         ])
     };
-    assert_eq!(proposed_new_state(&schema, &value(|| text("1")), &value(none)), value(|| text("1")));
+    assert_eq!(proposed_new_state(&schema, &value(|| text("1")), &value(null_string)), value(|| text("1")));
 }
 
 #[test]
 fn preserves_config_marks() {
-    let schema = block(plain_and_computed(), Vec::new());
+    let schema = block(item_attributes(), Vec::new());
     let secret = text("s").with_marks(crate::cty::Marks::SECRET);
-    let proposed = proposed_new_state(&schema, &item(text("s"), text("1")), &item(secret.clone(), none()));
+    let proposed = proposed_new_state(&schema, &item(text("s"), text("1")), &item(secret.clone(), null_string()));
     assert_eq!(proposed, item(secret, text("1")));
 }
 
 #[test]
 fn omitted_computed_blocks_become_null() {
-    let mut computed = nested_block("list", Nesting::List, plain_and_computed());
+    let mut computed = nested_block("list", Nesting::List, item_attributes());
     computed.block.computed = true;
-    let plain = nested_block("other", Nesting::List, plain_and_computed());
+    let plain = nested_block("other", Nesting::List, item_attributes());
     let schema = block(Vec::new(), vec![computed, plain]);
     let empty = || items(Nesting::List, []);
     let sent = unset_computed_blocks(&schema, &object([("list", empty()), ("other", empty())]));
     assert_eq!(sent, object([("list", Value::null(Type::list(item_type()))), ("other", empty())]));
-    let full = object([("list", items(Nesting::List, [item(text("a"), none())])), ("other", empty())]);
+    let full = object([("list", items(Nesting::List, [item(text("a"), null_string())])), ("other", empty())]);
     assert_eq!(unset_computed_blocks(&schema, &full), full);
 }
 
 #[test]
 fn mismatched_values_do_not_panic() {
-    let schema = block(plain_and_computed(), vec![nested_block("x", Nesting::Set, plain_and_computed())]);
-    let odd =
-        [text("t"), Value::tuple([]), Value::object::<&str>([]), Value::unknown(Type::Dynamic), in_one("x", text("y"))];
+    let schema = block(item_attributes(), vec![nested_block("x", Nesting::Set, item_attributes())]);
+    let odd = [
+        text("t"),
+        Value::tuple([]),
+        Value::object::<&str>([]),
+        Value::unknown(Type::Dynamic),
+        wrap_attribute("x", text("y")),
+    ];
     for prior in &odd {
         for config in &odd {
             let _ = proposed_new_state(&schema, prior, config);

@@ -15,42 +15,48 @@ fn value(name: Value, key: Value) -> Value {
 #[test]
 fn checks_type_conformance() {
     let cases = [
-        (value(text("a"), none()), vec![]),
+        (value(text("a"), null_string()), vec![]),
         (Value::null(Type::Dynamic), vec![]),
         (text("a"), vec!["R1 an object is required, but received string"]),
-        (object([("name", none())]), vec![r#"R1 missing attribute "key""#]),
-        (value(Value::bool(true), none()), vec!["R1 name: string is required, but received bool"]),
-        (value(Value::null(Type::Number), none()), vec!["R1 name: string is required, but received number"]),
-        (value(none(), none()).with_attribute("z", none()), vec![r#"R1 unsupported attribute "z""#]),
+        (object([("name", null_string())]), vec![r#"R1 missing attribute "key""#]),
+        (value(Value::bool(true), null_string()), vec!["R1 name: string is required, but received bool"]),
+        (value(Value::null(Type::Number), null_string()), vec!["R1 name: string is required, but received number"]),
+        (
+            value(null_string(), null_string()).with_attribute("z", null_string()),
+            vec![r#"R1 unsupported attribute "z""#],
+        ),
     ];
     for (value, wrong) in cases {
-        assert_eq!(shown(&object_conforms(&schema(), &value)), wrong, "{value:?}");
+        assert_eq!(format_violations(&object_conforms(&schema(), &value)), wrong, "{value:?}");
     }
     let deep = block(vec![attribute("x", Type::list(Type::object([("n", Type::Number)])), "o")], Vec::new());
     let wrong = object([("x", Value::list(Type::Dynamic, [object([("n", text("1"))])]))]);
-    assert_eq!(shown(&object_conforms(&deep, &wrong)), ["R1 x[0].n: number is required, but received string"]);
+    assert_eq!(
+        format_violations(&object_conforms(&deep, &wrong)),
+        ["R1 x[0].n: number is required, but received string"]
+    );
 }
 
 #[test]
 fn checks_nested_block_types() {
     let with = |nesting, attributes| block(Vec::new(), vec![nested_block("x", nesting, attributes)]);
-    let good = object([("x", items(Nesting::List, [item(none(), none())]))]);
-    assert_eq!(shown(&object_conforms(&with(Nesting::List, plain_and_computed()), &good)), [""; 0]);
-    assert_eq!(object_conforms(&with(Nesting::Set, plain_and_computed()), &good).len(), 1);
+    let good = object([("x", items(Nesting::List, [item(null_string(), null_string())]))]);
+    assert_eq!(format_violations(&object_conforms(&with(Nesting::List, item_attributes()), &good)), [""; 0]);
+    assert_eq!(object_conforms(&with(Nesting::Set, item_attributes()), &good).len(), 1);
     let dynamic = vec![attribute("any", Type::Dynamic, "o")];
     let tuple = object([("x", Value::tuple([object([("any", text("a"))]), object([("any", Value::bool(true))])]))]);
-    assert_eq!(shown(&object_conforms(&with(Nesting::List, dynamic.clone()), &tuple)), [""; 0]);
+    assert_eq!(format_violations(&object_conforms(&with(Nesting::List, dynamic.clone()), &tuple)), [""; 0]);
     let wrong = object([("x", Value::tuple([object([("other", text("a"))])]))]);
     assert_eq!(object_conforms(&with(Nesting::List, dynamic), &wrong).len(), 2);
 }
 
 #[test]
 fn write_only_values_must_be_null() {
-    assert_eq!(shown(&write_only_null(&schema(), &value(text("a"), none()))), [""; 0]);
+    assert_eq!(format_violations(&write_only_null(&schema(), &value(text("a"), null_string()))), [""; 0]);
     let broken = value(text("a"), text("hunter2"));
-    let found = shown(&write_only_null(&schema(), &broken));
+    let found = format_violations(&write_only_null(&schema(), &broken));
     assert_eq!(found, ["R6 key: write-only attributes must be null in every response"]);
-    assert_eq!(write_only_nulled(&schema(), &broken), value(text("a"), none()));
+    assert_eq!(write_only_nulled(&schema(), &broken), value(text("a"), null_string()));
     let inside = block(
         vec![nested("n", Nesting::List, "o", vec![attribute("key", Type::String, "ow")])],
         vec![nested_block("b", Nesting::Map, vec![attribute("key", Type::String, "ow")])],
@@ -68,7 +74,7 @@ fn write_only_values_must_be_null() {
 fn write_only_null_preserves_type() {
     let any = block(vec![attribute("any", Type::Dynamic, "ow")], Vec::new());
     for (configured, stored) in [
-        (none(), none()),
+        (null_string(), null_string()),
         (Value::null(Type::Dynamic), Value::null(Type::Dynamic)),
         (text("hunter2"), Value::null(Type::Dynamic)),
         (unknown(), Value::null(Type::Dynamic)),
@@ -79,19 +85,19 @@ fn write_only_null_preserves_type() {
 
 #[test]
 fn rejects_unknowns_after_apply() {
-    let open = value(unknown(), none());
+    let open = value(unknown(), null_string());
     let found = known_after_apply(Action::Update, &open);
     assert_eq!((found.len(), found[0].path.to_string()), (1, "name".to_owned()));
-    assert_eq!(unknowns_as_null(&open), value(none(), none()));
-    let (null, there) = (Value::null(schema().implied_type()), value(none(), none()));
-    assert_eq!(shown(&known_after_apply(Action::Delete, &null)), [""; 0]);
-    assert_eq!(shown(&known_after_apply(Action::Create, &there)), [""; 0]);
+    assert_eq!(unknowns_as_null(&open), value(null_string(), null_string()));
+    let (null, there) = (Value::null(schema().implied_type()), value(null_string(), null_string()));
+    assert_eq!(format_violations(&known_after_apply(Action::Delete, &null)), [""; 0]);
+    assert_eq!(format_violations(&known_after_apply(Action::Create, &there)), [""; 0]);
     assert_eq!(
-        shown(&known_after_apply(Action::Delete, &there)),
+        format_violations(&known_after_apply(Action::Delete, &there)),
         ["R10 after a delete, the provider returned a non-null object"]
     );
     assert_eq!(
-        shown(&known_after_apply(Action::Update, &null)),
+        format_violations(&known_after_apply(Action::Update, &null)),
         ["R10 the provider returned a null object after a create or update"]
     );
 }
@@ -101,8 +107,8 @@ fn validates_refreshed_and_upgraded_state() {
     let null = Value::null(schema().implied_type());
     let broken = value(unknown(), text("s"));
     for check in [read_result, upgraded_state] {
-        assert_eq!(shown(&check(&schema(), &null)), [""; 0]);
-        assert_eq!(shown(&check(&schema(), &value(text("a"), none()))), [""; 0]);
+        assert_eq!(format_violations(&check(&schema(), &null)), [""; 0]);
+        assert_eq!(format_violations(&check(&schema(), &value(text("a"), null_string()))), [""; 0]);
         assert_eq!(check(&schema(), &broken).len(), 2, "an unknown and a write-only value");
     }
 }
@@ -110,9 +116,9 @@ fn validates_refreshed_and_upgraded_state() {
 #[test]
 fn validates_import_results() {
     let found = |name: &str| ImportedResource { type_name: name.into(), ..Default::default() };
-    let there = value(text("a"), none());
+    let there = value(text("a"), null_string());
     let check = |found: &[ImportedResource], state: &Value, by_identity| {
-        shown(&imported(&schema(), found, state, true, by_identity))
+        format_violations(&imported(&schema(), found, state, true, by_identity))
     };
     assert_eq!(check(&[found("t")], &there, false), [""; 0]);
     assert_eq!(check(&[], &there, false), ["R13 the import returned no resources"]);
@@ -124,17 +130,17 @@ fn validates_import_results() {
 
 #[test]
 fn validates_data_and_ephemeral_results() {
-    assert_eq!(shown(&data_result(&schema(), &value(text("a"), none()))), [""; 0]);
+    assert_eq!(format_violations(&data_result(&schema(), &value(text("a"), null_string()))), [""; 0]);
     assert_eq!(
-        shown(&data_result(&schema(), &Value::null(schema().implied_type()))),
+        format_violations(&data_result(&schema(), &Value::null(schema().implied_type()))),
         ["R15 the provider returned a null object"]
     );
-    assert_eq!(data_result(&schema(), &value(unknown(), none())).len(), 1);
-    let computed = block(plain_and_computed(), Vec::new());
-    let config = item(text("a"), none());
-    assert_eq!(shown(&ephemeral_result(&computed, &config, &item(text("a"), unknown()))), [""; 0]);
+    assert_eq!(data_result(&schema(), &value(unknown(), null_string())).len(), 1);
+    let computed = block(item_attributes(), Vec::new());
+    let config = item(text("a"), null_string());
+    assert_eq!(format_violations(&ephemeral_result(&computed, &config, &item(text("a"), unknown()))), [""; 0]);
     assert_eq!(
-        shown(&ephemeral_result(&computed, &config, &item(text("b"), none()))),
+        format_violations(&ephemeral_result(&computed, &config, &item(text("b"), null_string()))),
         [r#"R15 name: planned value "b" does not match config value "a""#]
     );
 }
@@ -149,7 +155,7 @@ fn validates_identity_results() {
         description: String::new(),
     };
     let identity = IdentitySchema { version: 0, attributes: vec![attribute] };
-    let check = |value: &Value, may_be_unknown| shown(&identity_result(&identity, value, may_be_unknown));
+    let check = |value: &Value, may_be_unknown| format_violations(&identity_result(&identity, value, may_be_unknown));
     assert_eq!(check(&object([("id", text("1"))]), false), [""; 0]);
     assert_eq!(check(&Value::null(Type::Dynamic), false), [""; 0]);
     assert_eq!(check(&object([("id", unknown())]), true), [""; 0]);
@@ -163,12 +169,12 @@ fn validates_identity_results() {
 fn rejects_unrequested_deferral() {
     assert!(deferral(false, None).is_empty());
     assert!(deferral(true, Some(Deferred::Unknown)).is_empty());
-    assert_eq!(shown(&deferral(false, Some(Deferred::AbsentPrerequisite))).len(), 1);
+    assert_eq!(format_violations(&deferral(false, Some(Deferred::AbsentPrerequisite))).len(), 1);
 }
 
 #[test]
 fn diagnostic_includes_resource_path_and_rule() {
-    let found = known_after_apply(Action::Create, &value(unknown(), none()));
+    let found = known_after_apply(Action::Create, &value(unknown(), null_string()));
     let diagnostic = found[0].to_diagnostic("denobridge_resource.x");
     assert_eq!(diagnostic.summary, "Provider returned invalid result object after apply");
     assert_eq!(diagnostic.attribute.to_string(), "name");

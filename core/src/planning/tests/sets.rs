@@ -6,7 +6,7 @@ use proptest::test_runner::RngSeed;
 
 use super::properties::{Role, block_value, schema};
 use super::*;
-use crate::planning::proposed_new_state::{Content, may_have_become};
+use crate::planning::proposed_new_state::{ElementSchema, matches_prior};
 use crate::planning::rules::apply_result;
 use crate::planning::set_index::{applied_candidates, prior_candidates};
 use crate::planning::{proposed_new_state, unknowns_as_null, with_elements};
@@ -21,14 +21,14 @@ pub(in crate::planning) fn count_comparison() {
 }
 
 /// Makes some parts null or unknown, and shortens some collections.
-fn eroded(value: &Value, dice: &mut impl Iterator<Item = u8>) -> Value {
+fn randomly_degrade(value: &Value, dice: &mut impl Iterator<Item = u8>) -> Value {
     let kept = match dice.next() {
         Some(0) => return Value::null(value.ty()),
         Some(1) => return Value::unknown(value.ty()),
         Some(2) if value.ty().element().is_some() => 1,
         _ => usize::MAX,
     };
-    with_elements(value, value.children().take(kept).map(|child| eroded(child, dice)).collect())
+    with_elements(value, value.children().take(kept).map(|child| randomly_degrade(child, dice)).collect())
 }
 
 /// A schema and two collections of its values, many of which nearly match.
@@ -37,7 +37,7 @@ fn elements() -> impl Strategy<Value = (Block, [Vec<Value>; 2])> {
         schema(1).prop_flat_map(|schema| (vec(block_value(&schema, Role::State), 2), vec(0..24_u8, 199), Just(schema)));
     seeds.prop_map(|(seeds, dice, schema)| {
         let mut dice = dice.into_iter().cycle();
-        (schema, [(); 2].map(|()| seeds.iter().cycle().take(8).map(|seed| eroded(seed, &mut dice)).collect()))
+        (schema, [(); 2].map(|()| seeds.iter().cycle().take(8).map(|seed| randomly_degrade(seed, &mut dice)).collect()))
     })
 }
 
@@ -47,11 +47,11 @@ proptest! {
     #[test]
     fn prior_pairing_matches_linear_search((schema, sides) in elements()) {
         let [config, prior] = sides.each_ref().map(|side| side.iter().collect::<Vec<_>>());
-        let content = Content::Block(&schema);
+        let content = ElementSchema::Block(&schema);
         let mut candidates = prior_candidates(content, &config, &prior);
         let mut unused: Vec<_> = (0..prior.len()).collect();
         for (index, element) in config.iter().enumerate() {
-            let matches = |at: usize| may_have_become(content, element, prior[at]);
+            let matches = |at: usize| matches_prior(content, element, prior[at]);
             let expected = unused.iter().position(|at| matches(*at)).map(|position| unused.remove(position));
             prop_assert_eq!(candidates.take(index, matches), expected);
         }
@@ -80,15 +80,15 @@ fn comparison_count_grows_linearly() {
     const COUNT: usize = 100;
     type Item = fn(usize) -> Value;
     let shapes: [(&str, Item); 5] = [
-        ("configured", |at| item(text(&at.to_string()), none())),
-        ("optional and computed", |at| item(none(), text(&at.to_string()))),
+        ("configured", |at| item(text(&at.to_string()), null_string())),
+        ("optional and computed", |at| item(null_string(), text(&at.to_string()))),
         ("no rare value", |at| item(text(&(at % 10).to_string()), text(&(at / 10).to_string()))),
         ("partly unknown", |at| item(text(&at.to_string()), unknown())),
         ("unknown", |_| item(unknown(), unknown())),
     ];
     for nesting in [Nesting::Single, Nesting::List, Nesting::Set] {
         let mut rule = nested_block("rule", Nesting::Set, vec![attribute("arn", Type::String, "c")]);
-        rule.block.blocks.push(nested_block("inner", nesting, plain_and_computed()));
+        rule.block.blocks.push(nested_block("inner", nesting, item_attributes()));
         let ty = rule.block.implied_type();
         let schema = block(Vec::new(), vec![rule]);
         for (name, shape) in shapes {
@@ -100,7 +100,7 @@ fn comparison_count_grows_linearly() {
             let state = unknowns_as_null(&rules(0, |at| text(&(at * 37 % COUNT).to_string())));
             for first in [0, COUNT] {
                 COMPARISONS.set(0);
-                let _ = proposed_new_state(&schema, &state, &rules(first, |_| none()));
+                let _ = proposed_new_state(&schema, &state, &rules(first, |_| null_string()));
                 let violations = apply_result(&schema, &rules(first, |_| unknown()), &state);
                 assert_eq!(violations.is_empty(), first == 0 || name == "unknown");
                 let count = COMPARISONS.get();

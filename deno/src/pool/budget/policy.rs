@@ -24,9 +24,9 @@ pub(super) enum Decision {
 }
 
 /// Decides for one start. `last_used` is set if the script ran before and has no process now.
-pub(super) fn at_limit(limit: usize, processes: &[Status], last_used: Option<Instant>) -> Decision {
+pub(super) fn decide_at_limit(limit: usize, processes: &[Status], last_used: Option<Instant>) -> Decision {
     let unblocked = processes.iter().filter(|status| **status != Status::Blocked).count();
-    match victim(processes, last_used) {
+    match select_victim(processes, last_used) {
         Some(index) if unblocked >= limit / RESERVE_DIVISOR => Decision::Replace(index),
         _ if unblocked < limit => Decision::Exceed,
         _ => Decision::Wait,
@@ -37,7 +37,7 @@ pub(super) fn at_limit(limit: usize, processes: &[Status], last_used: Option<Ins
 ///
 /// In a cycle, every process has been used since the returning script was. The least recently used one is then needed
 /// next, and stopping it would make every call restart its script. The most recently used one is needed last.
-fn victim(processes: &[Status], last_used: Option<Instant>) -> Option<usize> {
+fn select_victim(processes: &[Status], last_used: Option<Instant>) -> Option<usize> {
     let idle = processes.iter().enumerate().filter_map(|(index, status)| match status {
         Status::Idle(since) => Some((*since, index)),
         Status::Working | Status::Blocked => None,
@@ -54,13 +54,13 @@ mod tests {
     use std::time::Duration;
 
     /// Counts the starts that sequential calls of `scripts` cause.
-    fn starts(limit: usize, scripts: impl Iterator<Item = u32>) -> usize {
+    fn count_starts(limit: usize, scripts: impl Iterator<Item = u32>) -> usize {
         let (mut running, mut used, mut starts, mut now) = (Vec::new(), HashMap::new(), 0, Instant::now());
         for script in scripts {
             if !running.contains(&script) {
                 if running.len() == limit {
                     let statuses: Vec<_> = running.iter().map(|script| Idle(used[script])).collect();
-                    running.remove(victim(&statuses, used.get(&script).copied()).unwrap());
+                    running.remove(select_victim(&statuses, used.get(&script).copied()).unwrap());
                 }
                 running.push(script);
                 starts += 1;
@@ -75,24 +75,24 @@ mod tests {
     fn cycle_restarts_only_excess_scripts() {
         for scripts in [25, 30, 50] {
             let count = scripts as usize;
-            let starts = starts(24, (0..scripts).cycle().take(count * 10));
+            let starts = count_starts(24, (0..scripts).cycle().take(count * 10));
             assert!(starts <= count + 9 * (count - 23), "{starts} starts for {scripts} scripts");
         }
     }
 
     #[test]
     fn frequently_used_scripts_keep_their_processes() {
-        assert_eq!(starts(4, (1..50).flat_map(|script| [0, script])), 50);
-        assert!(starts(24, (0..50).chain((0..10).cycle().take(1000))) <= 50 + 2 * 10);
+        assert_eq!(count_starts(4, (1..50).flat_map(|script| [0, script])), 50);
+        assert!(count_starts(24, (0..50).chain((0..10).cycle().take(1000))) <= 50 + 2 * 10);
     }
 
     #[test]
     fn only_blocked_processes_raise_the_limit() {
         let idle = Idle(Instant::now());
-        assert_eq!(at_limit(2, &[Working, Working], None), Decision::Wait);
-        assert_eq!(at_limit(2, &[Working, Blocked], None), Decision::Exceed);
-        assert_eq!(at_limit(2, &[Working, Blocked, Working], None), Decision::Wait);
-        assert_eq!(at_limit(2, &[Blocked, idle], None), Decision::Replace(1));
-        assert_eq!(at_limit(24, &[vec![Blocked; 100], vec![idle]].concat(), None), Decision::Exceed);
+        assert_eq!(decide_at_limit(2, &[Working, Working], None), Decision::Wait);
+        assert_eq!(decide_at_limit(2, &[Working, Blocked], None), Decision::Exceed);
+        assert_eq!(decide_at_limit(2, &[Working, Blocked, Working], None), Decision::Wait);
+        assert_eq!(decide_at_limit(2, &[Blocked, idle], None), Decision::Replace(1));
+        assert_eq!(decide_at_limit(24, &[vec![Blocked; 100], vec![idle]].concat(), None), Decision::Exceed);
     }
 }

@@ -1,22 +1,22 @@
 //! The process limit with real scripts.
 
 use super::{Budget, CORES, DEFAULT_LIMIT, parse_limit};
-use crate::pool::tests::{call, meeting, pid, pids};
-use crate::tests::{Bench, Recorded, eventually};
+use crate::pool::tests::{barrier_script, call, count_distinct_pids, pid};
+use crate::tests::{PoolFixture, RecordingLog, eventually};
 use crate::{CallOptions, Limits, LogLevel, Pool, PoolOptions, ScriptErrorKind, ScriptSpec, Transport};
 use futures::future::join_all;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Instant;
 
-fn bench(budget: &Arc<Budget>) -> Bench {
-    let mut bench = Bench::new(Limits::default());
+fn budget_fixture(budget: &Arc<Budget>) -> PoolFixture {
+    let mut bench = PoolFixture::new(Limits::default());
     bench.pool = Pool::with_budget(bench.pool.shared.options.clone(), Arc::clone(budget));
     bench
 }
 
 /// Specs that differ only in their permissions.
-fn variants<const N: usize>(spec: &ScriptSpec) -> [ScriptSpec; N] {
+fn spec_variants<const N: usize>(spec: &ScriptSpec) -> [ScriptSpec; N] {
     std::array::from_fn(|index| {
         let mut spec = spec.clone();
         spec.permissions.allow.push(format!("env=VARIABLE_{index}"));
@@ -24,8 +24,8 @@ fn variants<const N: usize>(spec: &ScriptSpec) -> [ScriptSpec; N] {
     })
 }
 
-fn events(bench: &Bench, text: &str) -> usize {
-    bench.log.at(LogLevel::Debug).iter().filter(|line| line.contains(text)).count()
+fn count_events(bench: &PoolFixture, text: &str) -> usize {
+    bench.log.lines_at(LogLevel::Debug).iter().filter(|line| line.contains(text)).count()
 }
 
 #[test]
@@ -36,15 +36,15 @@ fn pools_share_one_budget_by_default() {
 
 #[test]
 fn reports_and_ignores_invalid_limit() {
-    let log = Recorded::default();
+    let log = RecordingLog::default();
     assert_eq!(["", "0", "7", "-1"].map(|setting| parse_limit(setting, &log)), [DEFAULT_LIMIT, 0, 7, DEFAULT_LIMIT]);
-    assert_eq!(log.at(LogLevel::Warning).len(), 1);
+    assert_eq!(log.lines_at(LogLevel::Warning).len(), 1);
 }
 
 #[tokio::test]
 async fn evicts_least_recently_used_process() {
-    let bench = bench(&Budget::new(2));
-    let [hot, cold, new] = variants(&bench.script(""));
+    let bench = budget_fixture(&Budget::new(2));
+    let [hot, cold, new] = spec_variants(&bench.script(""));
     let (hot_pid, cold_pid) = (pid(&bench, &hot).await, pid(&bench, &cold).await);
     pid(&bench, &hot).await;
     pid(&bench, &new).await;
@@ -58,7 +58,7 @@ async fn evicts_least_recently_used_process() {
 #[tokio::test]
 async fn counts_all_process_kinds() {
     let budget = Budget::new(1);
-    let (stdio, http) = (bench(&budget), bench(&budget));
+    let (stdio, http) = (budget_fixture(&budget), budget_fixture(&budget));
     let spec = stdio.script("");
     let served = http.raw_script(include_str!("../../tests/testdata/served.ts"));
     pid(&stdio, &spec).await;
@@ -72,18 +72,18 @@ async fn counts_all_process_kinds() {
 
 #[tokio::test]
 async fn interdependent_calls_temporarily_exceed_limit() {
-    let bench = bench(&Budget::new(2));
-    let specs: [_; 3] = variants(&meeting(&bench));
+    let bench = budget_fixture(&Budget::new(2));
+    let specs: [_; 3] = spec_variants(&barrier_script(&bench));
     let calls = specs.iter().chain(&specs).map(|spec| call(&bench, spec, "meet", json!({ "count": 6 })));
-    assert_eq!(pids(&join_all(calls).await), 6);
+    assert_eq!(count_distinct_pids(&join_all(calls).await), 6);
     eventually("the limit holds again", || bench.pool.process_count() == 2).await;
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn pinned_script_is_exempt_from_limit() {
-    let bench = bench(&Budget::new(1));
-    let [pinned, one, two] = variants(&bench.script(""));
+    let bench = budget_fixture(&Budget::new(1));
+    let [pinned, one, two] = spec_variants(&bench.script(""));
     let pin = bench.pool.pin(&pinned);
     let first = pid(&bench, &pinned).await;
     pid(&bench, &one).await;
@@ -97,8 +97,8 @@ async fn pinned_script_is_exempt_from_limit() {
 #[tokio::test]
 async fn cancellations_and_failed_starts_release_reservations() {
     let budget = Budget::new(1);
-    let bench = bench(&budget);
-    let [holder, spec] = variants(&bench.raw_script("throw new Error(\"no\");"));
+    let bench = budget_fixture(&budget);
+    let [holder, spec] = spec_variants(&bench.raw_script("throw new Error(\"no\");"));
     let reserved = budget.reserve(&bench.pool.entry(&holder).unwrap()).await;
     let (params, options) = (json!({}), CallOptions::default());
     let (queued, ()) = tokio::join!(bench.pool.call(&spec, "pid", &params, &options), async {
@@ -107,7 +107,7 @@ async fn cancellations_and_failed_starts_release_reservations() {
     });
     assert!(queued.unwrap_err().is_cancelled());
     eventually("the start is abandoned", || bench.pool.process_count() == 0).await;
-    assert_eq!(events(&bench, ": starting "), 0);
+    assert_eq!(count_events(&bench, ": starting "), 0);
 
     drop(reserved);
     let failed = bench.pool.call(&spec, "pid", &params, &CallOptions::default()).await;
@@ -118,7 +118,7 @@ async fn cancellations_and_failed_starts_release_reservations() {
 #[tokio::test]
 async fn one_busy_process_per_core_saturates_cpu() {
     let budget = Budget::new(usize::MAX);
-    let bench = bench(&budget);
+    let bench = budget_fixture(&budget);
     let entry = bench.pool.entry(&bench.spec()).unwrap();
     let mut starting = join_all((0..*CORES).map(|_| budget.reserve(&entry))).await;
     assert!(budget.cpu_is_saturated(Instant::now()));

@@ -9,13 +9,13 @@ use tokio::task::JoinHandle;
 
 /// Exempts a script's processes from the process limit until it is dropped.
 #[must_use]
-pub struct Pinned {
+pub struct PinGuard {
     _count: Arc<()>,
 }
 
 impl Entry {
-    pub(in crate::pool) fn pin(&self) -> Pinned {
-        Pinned { _count: Arc::clone(&self.pins) }
+    pub(in crate::pool) fn pin(&self) -> PinGuard {
+        PinGuard { _count: Arc::clone(&self.pins) }
     }
 
     pub(in crate::pool) fn is_pinned(&self) -> bool {

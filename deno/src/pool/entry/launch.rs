@@ -1,14 +1,14 @@
 //! Starts a script's process with the transport that the script needs.
 
 use super::Entry;
-use crate::command::{Mode, with_flags};
+use crate::command::{Mode, arguments_with_flags};
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
 use crate::imports::script_arguments;
 use crate::install::cache_folder;
 use crate::log::{LogLevel, LogSink};
 use crate::pool::PoolOptions;
-use crate::process::{Activity, Launch, Process};
+use crate::process::{Activity, LaunchSpec, Process};
 use crate::release::ReleaseFolder;
 use crate::script_log::ScriptLog;
 use denobridge_core::call::ProgressSink;
@@ -40,18 +40,24 @@ impl Entry {
         let speaks_http = match self.spec.transport {
             Transport::Http => true,
             Transport::JsonRpc => false,
-            Transport::Auto => self.is_served(),
+            Transport::Auto => self.needs_deno_serve(),
         };
         let PoolOptions { limits, log, watcher, .. } = &self.pool.options;
         let starting = starter.unwrap_or(log);
         let log = || ScriptLog::new(&self.spec.script, Arc::clone(log), starter.cloned());
         let watcher = || Arc::clone(watcher);
         if speaks_http {
-            return Process::serve(self.launch_of(Mode::Serve, starting, activity).await?, limits, log(), watcher())
-                .await;
+            return Process::serve(
+                self.prepare_launch(Mode::Serve, starting, activity).await?,
+                limits,
+                log(),
+                watcher(),
+            )
+            .await;
         }
         let version = self.stamp().ok();
-        match Process::start(self.launch_of(Mode::Run, starting, activity).await?, limits, log(), watcher()).await {
+        match Process::start(self.prepare_launch(Mode::Run, starting, activity).await?, limits, log(), watcher()).await
+        {
             Err(kind) if self.spec.transport == Transport::Auto && kind.is_http_script() => {
                 starting.log(
                     LogLevel::Debug,
@@ -59,29 +65,30 @@ impl Entry {
                     "detected an HTTP script; restarting with `deno serve`",
                 );
                 *self.served.lock() = version;
-                Process::serve(self.launch_of(Mode::Serve, starting, activity).await?, limits, log(), watcher()).await
+                Process::serve(self.prepare_launch(Mode::Serve, starting, activity).await?, limits, log(), watcher())
+                    .await
             }
             started => started,
         }
     }
 
     /// Whether the current version of the script is known to need `deno serve`.
-    fn is_served(&self) -> bool {
+    fn needs_deno_serve(&self) -> bool {
         let served = self.served.lock();
         served.is_some() && *served == self.stamp().ok()
     }
 
-    async fn launch_of(
+    async fn prepare_launch(
         &self,
         mode: Mode,
         log: &Arc<dyn LogSink>,
         activity: &Arc<Activity>,
-    ) -> Result<Launch, ScriptErrorKind> {
+    ) -> Result<LaunchSpec, ScriptErrorKind> {
         let program = self.program(log).await?;
         let command_line = self.command_line(mode, &program).await;
         let (arguments, environment) =
             command_line.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
-        Ok(Launch {
+        Ok(LaunchSpec {
             program,
             arguments,
             working_directory: self.working_directory.clone(),
@@ -102,7 +109,7 @@ impl Entry {
         let prepare = || release.prepare(deno, configuration, std::slice::from_ref(location), cache_folder());
         let prepared = self.release.get_or_try_init(prepare).await?;
         let flags = [spec.permissions.flags(directory), prepared.flags.clone()].concat();
-        Ok((with_flags(mode, location, &prepared.configuration, flags), &prepared.environment))
+        Ok((arguments_with_flags(mode, location, &prepared.configuration, flags), &prepared.environment))
     }
 
     /// The Deno to start, which may have to be downloaded first.

@@ -2,12 +2,12 @@
 
 use super::*;
 use crate::Limits;
-use crate::tests::Bench;
+use crate::tests::PoolFixture;
 use futures::future::join_all;
 
 #[tokio::test]
 async fn cpu_bound_script_gets_no_extra_process() {
-    let bench = Bench::new(Limits::default());
+    let bench = PoolFixture::new(Limits::default());
     let budget = Budget::new(usize::MAX);
     let shared = PoolShared { budget: Arc::clone(&budget), ..bench.pool.shared.clone() };
     let entry = Arc::new(Entry::new(&bench.script(""), shared).unwrap());
@@ -19,9 +19,9 @@ async fn cpu_bound_script_gets_no_extra_process() {
 
     let later = Instant::now() + Duration::from_secs(3600);
     let wanted_if_process_is = |pid| {
-        lease.process().activity.spawned(pid);
+        lease.process().activity.set_pid(pid);
         lease.process().activity.enter(Phase::Busy, later);
-        entry.wanted(&entry.state.lock(), |_| true, later)
+        entry.processes_to_start(&entry.state.lock(), |_| true, later)
     };
     let (running, not_running) = (std::process::id(), u32::MAX);
     assert_eq!((wanted_if_process_is(running), wanted_if_process_is(not_running)), (0, 1));

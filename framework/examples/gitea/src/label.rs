@@ -41,14 +41,14 @@ impl Label {
         ["repos", &self.owner, &self.repository, "labels"].into_iter().chain(number).collect()
     }
 
-    fn with(self, response: Response) -> Self {
+    fn with_response(self, response: Response) -> Self {
         Self { number: response.id.into(), name: response.name, color: response.color, ..self }
     }
 
     async fn save(self, context: &Context, method: Method, number: Option<&str>) -> Outcome<Self> {
         let body = json!({"name": self.name, "color": self.color});
         let response = context.data::<Client>()?.send(method, &self.path(number), body).await?;
-        Ok(self.with(response))
+        Ok(self.with_response(response))
     }
 }
 
@@ -66,7 +66,7 @@ impl Resource for Labels {
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Label>, Failure> {
         let number = request.state.number.require()?.to_string();
         let response = context.data::<Client>()?.get(&request.state.path(Some(&number))).await?;
-        Ok(response.map(|response| request.state.with(response)))
+        Ok(response.map(|response| request.state.with_response(response)))
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Label> {

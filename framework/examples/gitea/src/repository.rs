@@ -44,7 +44,7 @@ impl Repository {
         ["repos", &self.owner, &self.name]
     }
 
-    fn with(self, Response { private, has_wiki, clone_url }: Response) -> Self {
+    fn with_response(self, Response { private, has_wiki, clone_url }: Response) -> Self {
         Self { private, has_wiki, clone_url: clone_url.into(), ..self }
     }
 
@@ -68,19 +68,19 @@ impl Resource for Repositories {
         let created = client.send(Method::POST, &["orgs", &plan.owner, "repos"], body).await?;
         // Only an update sets `has_wiki`.
         match plan.save(&client).await {
-            Ok(updated) => Ok(plan.with(updated)),
-            Err(failure) => Err(failure.with_partial_state(plan.with(created))),
+            Ok(updated) => Ok(plan.with_response(updated)),
+            Err(failure) => Err(failure.with_partial_state(plan.with_response(created))),
         }
     }
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Repository>, Failure> {
         let response = context.data::<Client>()?.get(&request.state.path()).await?;
-        Ok(response.map(|response| request.state.with(response)))
+        Ok(response.map(|response| request.state.with_response(response)))
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Repository> {
         let response = request.plan.save(&*context.data::<Client>()?).await?;
-        Ok(request.plan.with(response))
+        Ok(request.plan.with_response(response))
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {

@@ -6,11 +6,11 @@ use denobridge_framework::prelude::*;
 use rusqlite::Connection;
 use rusqlite::backup::{Backup, StepResult};
 
-use crate::database::{DatabaseError, connected};
+use crate::database::{DatabaseError, with_connection};
 
 /// Creates a backup of the database.
 #[derive(Model)]
-pub(crate) struct Copy {
+pub(crate) struct BackupConfig {
     /// Path of the backup file. An existing file is overwritten.
     #[tf(required)]
     to: String,
@@ -23,15 +23,20 @@ pub(crate) struct Backups;
 
 #[action]
 impl Action for Backups {
-    type Config = Copy;
+    type Config = BackupConfig;
 
-    async fn invoke(&self, context: &Context, request: InvokeRequest<'_, Copy>) -> Result<(), Failure> {
+    async fn invoke(&self, context: &Context, request: InvokeRequest<'_, BackupConfig>) -> Result<(), Failure> {
         let (copy, call, progress) = (request.config, context.call().clone(), request.progress.clone());
-        connected(context, move |database| copied(database, &copy, &call, &progress)).await
+        with_connection(context, move |database| run_backup(database, &copy, &call, &progress)).await
     }
 }
 
-fn copied(database: &Connection, copy: &Copy, call: &Call, progress: &Progress) -> Result<(), DatabaseError> {
+fn run_backup(
+    database: &Connection,
+    copy: &BackupConfig,
+    call: &Call,
+    progress: &Progress,
+) -> Result<(), DatabaseError> {
     let mut target = Connection::open(&copy.to)?;
     let backup = Backup::new(database, &mut target)?;
     let pages = copy.pages_per_step.unwrap_or(100).max(1);

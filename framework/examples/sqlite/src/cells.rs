@@ -9,7 +9,7 @@ use crate::database::DatabaseError;
 ///
 /// # Errors
 /// Fails if SQLite cannot store the value. The error names `column`.
-pub(crate) fn cell(column: &str, value: &Value) -> Result<Cell, DatabaseError> {
+pub(crate) fn to_cell(column: &str, value: &Value) -> Result<Cell, DatabaseError> {
     let refused = |what: &str| DatabaseError::Refused(format!("column \"{column}\" cannot store {what}"));
     match value.kind() {
         ValueKind::Null(_) => Ok(Cell::Null),
@@ -33,10 +33,10 @@ pub(crate) fn cell(column: &str, value: &Value) -> Result<Cell, DatabaseError> {
 
 /// Converts a cell to a value. Returns `written` if it is equivalent to the cell, because SQLite has no booleans and
 /// converts strings to numbers according to the column type.
-pub(crate) fn value(stored: &Cell, written: Option<&Value>) -> Value {
+pub(crate) fn from_cell(stored: &Cell, written: Option<&Value>) -> Value {
     if let Some(written) = written
-        && let Ok(cell) = cell("", written)
-        && text(&cell) == text(stored)
+        && let Ok(cell) = to_cell("", written)
+        && format_cell(&cell) == format_cell(stored)
     {
         return written.clone();
     }
@@ -45,12 +45,14 @@ pub(crate) fn value(stored: &Cell, written: Option<&Value>) -> Value {
         Cell::Real(double) => {
             Number::from_f64(*double).map_or_else(|| Value::string(double.to_string()), Value::number)
         }
-        Cell::Null | Cell::Text(_) | Cell::Blob(_) => text(stored).map_or(Value::null(Type::Dynamic), Value::string),
+        Cell::Null | Cell::Text(_) | Cell::Blob(_) => {
+            format_cell(stored).map_or(Value::null(Type::Dynamic), Value::string)
+        }
     }
 }
 
 /// Formats a cell as a string. Blobs are hex-encoded, and null returns `None`.
-pub(crate) fn text(stored: &Cell) -> Option<String> {
+pub(crate) fn format_cell(stored: &Cell) -> Option<String> {
     match stored {
         Cell::Null => None,
         Cell::Integer(integer) => Some(integer.to_string()),

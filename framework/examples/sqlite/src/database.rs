@@ -68,7 +68,7 @@ pub(crate) async fn transaction<T: Send + 'static>(
 ) -> Result<T, Failure> {
     let author = context.meta::<Module>()?.and_then(|module| module.author);
     let component = context.type_name().to_owned();
-    connected(context, move |connection| {
+    with_connection(context, move |connection| {
         let transaction = Transaction::new(connection, TransactionBehavior::Immediate)?;
         let done = work(&transaction)?;
         if let Some(author) = author {
@@ -83,7 +83,7 @@ pub(crate) async fn transaction<T: Send + 'static>(
 }
 
 /// Runs `work` without a transaction, for reads and for operations that cannot run in one.
-pub(crate) async fn connected<T: Send + 'static>(
+pub(crate) async fn with_connection<T: Send + 'static>(
     context: &Context,
     work: impl FnOnce(&mut Connection) -> Result<T, DatabaseError> + Send + 'static,
 ) -> Result<T, Failure> {
@@ -95,7 +95,7 @@ pub(crate) async fn connected<T: Send + 'static>(
 }
 
 /// Quotes an SQL identifier.
-pub(crate) fn quoted(name: &str) -> String {
+pub(crate) fn quote_name(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }
 

@@ -3,7 +3,7 @@
 use denobridge_core::cty::Type;
 use denobridge_framework::prelude::*;
 
-use crate::database::quoted;
+use crate::database::quote_name;
 
 /// Quotes an SQL identifier
 #[function]
@@ -11,7 +11,7 @@ pub(crate) fn quote_identifier(
     /// A table or column name.
     name: &str,
 ) -> Result<String, FunctionFailure> {
-    identifier(0, name)
+    quote_argument(0, name)
 }
 
 /// Builds a SELECT statement for a table
@@ -22,8 +22,8 @@ pub(crate) fn select(
     /// Columns to select. Selects all columns if omitted.
     columns: &[String],
 ) -> Result<String, FunctionFailure> {
-    let table = identifier(0, table)?;
-    let columns = columns.iter().zip(1..).map(|(column, index)| identifier(index, column));
+    let table = quote_argument(0, table)?;
+    let columns = columns.iter().zip(1..).map(|(column, index)| quote_argument(index, column));
     let columns = columns.collect::<Result<Vec<_>, _>>()?;
     let columns = if columns.is_empty() { "*".to_owned() } else { columns.join(", ") };
     Ok(format!("SELECT {columns} FROM {table}"))
@@ -58,10 +58,10 @@ pub(crate) fn parse_literal(
 }
 
 /// Quotes an identifier, or returns an error for the argument at `index`.
-fn identifier(index: usize, name: &str) -> Result<String, FunctionFailure> {
+fn quote_argument(index: usize, name: &str) -> Result<String, FunctionFailure> {
     match name {
         "" => Err(FunctionFailure::argument(index, "a name cannot be empty")),
         name if name.contains('\0') => Err(FunctionFailure::argument(index, "a name cannot contain a NUL character")),
-        name => Ok(quoted(name)),
+        name => Ok(quote_name(name)),
     }
 }

@@ -3,7 +3,7 @@
 use denobridge_framework::prelude::*;
 use rusqlite::Connection;
 
-use crate::database::{DatabaseError, connected, quoted};
+use crate::database::{DatabaseError, quote_name, with_connection};
 use crate::row::{Row, RowIdentity, Rows};
 
 /// Lists the rows of a table.
@@ -26,7 +26,7 @@ impl ListResource for RowList {
 
     async fn list(&self, context: &Context, request: ListRequest<'_, RowSearch, Rows>) -> Result<(), Failure> {
         let (config, limit) = (request.config.clone(), request.limit);
-        for (number, row) in connected(context, move |database| rows(database, &config, limit)).await? {
+        for (number, row) in with_connection(context, move |database| list_rows(database, &config, limit)).await? {
             let table = request.config.table.clone();
             let find = ListResult::new(RowIdentity { table, number }, format!("{}/{number}", request.config.table));
             let find = if request.include_object { find.with_object(row) } else { find };
@@ -38,13 +38,14 @@ impl ListResource for RowList {
     }
 }
 
-fn rows(database: &Connection, search: &RowSearch, limit: i64) -> Result<Vec<(i64, Row)>, DatabaseError> {
+fn list_rows(database: &Connection, search: &RowSearch, limit: i64) -> Result<Vec<(i64, Row)>, DatabaseError> {
     let columns = search.columns.as_deref().unwrap_or_default();
-    let mut numbers = database.prepare(&format!("SELECT id FROM {} ORDER BY id LIMIT ?1", quoted(&search.table)))?;
+    let mut numbers =
+        database.prepare(&format!("SELECT id FROM {} ORDER BY id LIMIT ?1", quote_name(&search.table)))?;
     let mut found = Vec::new();
     for number in numbers.query_map([limit], |row| row.get(0))? {
         let number = number?;
-        let row = Row::existing(database, &search.table, number, columns)?;
+        let row = Row::read_existing(database, &search.table, number, columns)?;
         found.extend(row.map(|row| (number, row)));
     }
     Ok(found)

@@ -37,7 +37,7 @@ impl Capability for Tokens {
 /// Registers the components.
 pub(crate) fn provider() -> ProviderBuilder {
     ProviderBuilder::new("sqlite")
-        .configured_by(configured)
+        .configured_by(configure_database)
         .meta::<Module>()
         .add_capability("tokens", Tokens)
         .add_resource("sqlite_table", table::Tables)
@@ -52,7 +52,7 @@ pub(crate) fn provider() -> ProviderBuilder {
         .add_function::<parse_literal>()
 }
 
-async fn configured(request: ConfigureRequest<Settings>) -> Result<Database, Failure> {
+async fn configure_database(request: ConfigureRequest<Settings>) -> Result<Database, Failure> {
     let tokens = request.settings::<Tokens>()?;
     let Settings { file, busy_timeout } = request.config;
     Ok(Database {

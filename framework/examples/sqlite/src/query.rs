@@ -4,7 +4,7 @@ use denobridge_framework::prelude::*;
 use rusqlite::{Connection, params_from_iter};
 
 use crate::cells;
-use crate::database::{DatabaseError, connected};
+use crate::database::{DatabaseError, with_connection};
 
 /// Runs a read-only SQL query.
 #[derive(Model)]
@@ -29,12 +29,12 @@ impl DataSource for Queries {
     async fn read(&self, context: &Context, request: ConfigRequest<'_, Query>) -> Result<Query, Failure> {
         let query = request.config;
         let (sql, parameters) = (query.sql.clone(), query.parameters.clone().unwrap_or_default());
-        let rows = connected(context, move |database| rows(database, &sql, parameters)).await;
+        let rows = with_connection(context, move |database| query_rows(database, &sql, parameters)).await;
         Ok(Query { rows: rows.map_err(|failure| failure.at(Path::root().attribute("sql")))?, ..query })
     }
 }
 
-fn rows(database: &Connection, sql: &str, parameters: Vec<String>) -> Result<Value, DatabaseError> {
+fn query_rows(database: &Connection, sql: &str, parameters: Vec<String>) -> Result<Value, DatabaseError> {
     let mut query = database.prepare(sql)?;
     if !query.readonly() {
         return Err(DatabaseError::Refused(
@@ -47,7 +47,7 @@ fn rows(database: &Connection, sql: &str, parameters: Vec<String>) -> Result<Val
     while let Some(row) = rows.next()? {
         let mut object = Vec::new();
         for (index, column) in columns.iter().enumerate() {
-            object.push((column.clone(), cells::value(&row.get(index)?, None)));
+            object.push((column.clone(), cells::from_cell(&row.get(index)?, None)));
         }
         found.push(Value::object(object));
     }

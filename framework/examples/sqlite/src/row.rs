@@ -8,7 +8,7 @@ use rusqlite::types::Value as Cell;
 use rusqlite::{Connection, OptionalExtension as _, params_from_iter};
 
 use crate::cells;
-use crate::database::{DatabaseError, connected, has_table, quoted, transaction};
+use crate::database::{DatabaseError, has_table, quote_name, transaction, with_connection};
 
 /// Manages a table row. Import it as `TABLE/NUMBER`, or as `TABLE/NUMBER:COLUMN,COLUMN` to include column values. Other
 /// columns are not imported because they may contain secrets.
@@ -58,11 +58,11 @@ impl Resource for Rows {
         let table = request.plan.table.require()?.clone();
         let (columns, cells): (Vec<String>, Vec<Cell>) = request.config.cells()?.into_iter().unzip();
         let statement = if columns.is_empty() {
-            format!("INSERT INTO {} DEFAULT VALUES", quoted(&table))
+            format!("INSERT INTO {} DEFAULT VALUES", quote_name(&table))
         } else {
-            let names: Vec<String> = columns.iter().map(|column| quoted(column)).collect();
+            let names: Vec<String> = columns.iter().map(|column| quote_name(column)).collect();
             let places = vec!["?"; columns.len()].join(", ");
-            format!("INSERT INTO {} ({}) VALUES ({places})", quoted(&table), names.join(", "))
+            format!("INSERT INTO {} ({}) VALUES ({places})", quote_name(&table), names.join(", "))
         };
         let number = transaction(context, move |database| {
             database.execute(&statement, params_from_iter(cells))?;
@@ -73,19 +73,19 @@ impl Resource for Rows {
     }
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Row>, Failure> {
-        let (table, number) = request.state.place()?;
-        let found = connected(context, move |database| stored(database, &table, number)).await?;
+        let (table, number) = request.state.table_and_number()?;
+        let found = with_connection(context, move |database| read_cells(database, &table, number)).await?;
         let Some(found) = found else { return Ok(None) };
         let written = request.state.values.as_entries().into_iter().flatten();
         let values: Vec<_> = written
             .filter_map(|(column, written)| {
-                Some((column.to_string(), cells::value(found.get(&**column)?, Some(written))))
+                Some((column.to_string(), cells::from_cell(found.get(&**column)?, Some(written))))
             })
             .collect();
         let sensitive_values = request.state.sensitive_values.map(|hidden| {
             let columns = hidden.into_inner().into_keys();
             let texts = columns.filter_map(|column| {
-                let text = cells::text(found.get(&column)?)?;
+                let text = cells::format_cell(found.get(&column)?)?;
                 Some((column, text))
             });
             Secret::new(texts.collect())
@@ -94,16 +94,16 @@ impl Resource for Rows {
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Row> {
-        let (table, number) = request.prior.place()?;
+        let (table, number) = request.prior.table_and_number()?;
         let mut cells = request.config.cells()?;
         // Reset columns that were removed from the configuration.
         for column in request.prior.cells()?.into_keys() {
             cells.entry(column).or_insert(Cell::Null);
         }
         let (columns, cells): (Vec<String>, Vec<Cell>) = cells.into_iter().unzip();
-        let changes: Vec<String> = columns.iter().map(|column| format!("{} = ?", quoted(column))).collect();
+        let changes: Vec<String> = columns.iter().map(|column| format!("{} = ?", quote_name(column))).collect();
         if !changes.is_empty() {
-            let statement = format!("UPDATE {} SET {} WHERE id = {number}", quoted(&table), changes.join(", "));
+            let statement = format!("UPDATE {} SET {} WHERE id = {number}", quote_name(&table), changes.join(", "));
             let changed =
                 transaction(context, move |database| match database.execute(&statement, params_from_iter(cells))? {
                     0 => Err(DatabaseError::Refused(format!(
@@ -117,10 +117,10 @@ impl Resource for Rows {
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
-        let (table, number) = request.prior.place()?;
+        let (table, number) = request.prior.table_and_number()?;
         let deleted = transaction(context, move |database| {
             if has_table(database, &table)? {
-                database.execute(&format!("DELETE FROM {} WHERE id = ?1", quoted(&table)), [number])?;
+                database.execute(&format!("DELETE FROM {} WHERE id = ?1", quote_name(&table)), [number])?;
             }
             Ok(())
         });
@@ -128,11 +128,11 @@ impl Resource for Rows {
     }
 
     async fn import(&self, context: &Context, request: ImportRequest<'_, Self>) -> Result<Row, Failure> {
-        let (table, number, columns) = parsed(&request.id).ok_or_else(|| {
+        let (table, number, columns) = parse_import_id(&request.id).ok_or_else(|| {
             let wanted = "expected TABLE/NUMBER or TABLE/NUMBER:COLUMN,COLUMN";
             DatabaseError::Refused(format!("invalid row ID \"{}\": {wanted}", request.id))
         })?;
-        existing(context, table, number, columns).await
+        import_row(context, table, number, columns).await
     }
 
     async fn import_by_identity(
@@ -140,21 +140,21 @@ impl Resource for Rows {
         context: &Context,
         request: ImportByIdentityRequest<'_, Self>,
     ) -> Result<Row, Failure> {
-        existing(context, request.identity.table, request.identity.number, Vec::new()).await
+        import_row(context, request.identity.table, request.identity.number, Vec::new()).await
     }
 }
 
 impl Row {
     /// Reads an unmanaged row with the given `columns`. Returns `None` if the row does not exist.
-    pub(crate) fn existing(
+    pub(crate) fn read_existing(
         database: &Connection,
         table: &str,
         number: i64,
         columns: &[String],
     ) -> Result<Option<Self>, DatabaseError> {
-        let Some(found) = stored(database, table, number)? else { return Ok(None) };
+        let Some(found) = read_cells(database, table, number)? else { return Ok(None) };
         let value = |column: &String| match found.get(column) {
-            Some(cell) => Ok((column.clone(), cells::value(cell, None))),
+            Some(cell) => Ok((column.clone(), cells::from_cell(cell, None))),
             None => Err(DatabaseError::Refused(format!("the table {table} has no column {column}"))),
         };
         let values = columns.iter().map(value).collect::<Result<Vec<_>, _>>()?;
@@ -169,7 +169,7 @@ impl Row {
         }))
     }
 
-    fn place(&self) -> Result<(String, i64), Failure> {
+    fn table_and_number(&self) -> Result<(String, i64), Failure> {
         Ok((self.table.require()?.clone(), *self.number.require()?))
     }
 
@@ -177,7 +177,7 @@ impl Row {
     fn cells(&self) -> Result<BTreeMap<String, Cell>, DatabaseError> {
         let mut cells = BTreeMap::new();
         for (column, value) in self.values.as_entries().into_iter().flatten() {
-            cells.insert(column.to_string(), cells::cell(column, value)?);
+            cells.insert(column.to_string(), cells::to_cell(column, value)?);
         }
         for hidden in [&self.sensitive_values, &self.secrets].into_iter().filter_map(Tf::known) {
             cells.extend(hidden.expose().iter().map(|(column, text)| (column.clone(), Cell::Text(text.clone()))));
@@ -187,27 +187,31 @@ impl Row {
 }
 
 /// Parses an import ID into the table, the row number and the columns to read.
-fn parsed(id: &str) -> Option<(String, i64, Vec<String>)> {
+fn parse_import_id(id: &str) -> Option<(String, i64, Vec<String>)> {
     let (table, row) = id.split_once('/')?;
     let (number, columns) = row.split_once(':').unwrap_or((row, ""));
     let columns = columns.split(',').filter(|column| !column.is_empty());
     Some((table.to_owned(), number.parse().ok()?, columns.map(str::to_owned).collect()))
 }
 
-async fn existing(context: &Context, table: String, number: i64, columns: Vec<String>) -> Result<Row, Failure> {
-    let found = connected(context, move |database| {
+async fn import_row(context: &Context, table: String, number: i64, columns: Vec<String>) -> Result<Row, Failure> {
+    let found = with_connection(context, move |database| {
         let gone = || DatabaseError::Refused(format!("row {number} not found in table {table}"));
-        Row::existing(database, &table, number, &columns)?.ok_or_else(gone)
+        Row::read_existing(database, &table, number, &columns)?.ok_or_else(gone)
     });
     found.await
 }
 
 /// Reads all cells of a row. Returns `None` if the row does not exist.
-fn stored(database: &Connection, table: &str, number: i64) -> Result<Option<BTreeMap<String, Cell>>, DatabaseError> {
+fn read_cells(
+    database: &Connection,
+    table: &str,
+    number: i64,
+) -> Result<Option<BTreeMap<String, Cell>>, DatabaseError> {
     if !has_table(database, table)? {
         return Ok(None);
     }
-    let mut query = database.prepare(&format!("SELECT * FROM {} WHERE id = ?1", quoted(table)))?;
+    let mut query = database.prepare(&format!("SELECT * FROM {} WHERE id = ?1", quote_name(table)))?;
     let columns: Vec<String> = query.column_names().map(str::to_owned).collect();
     let cells = query
         .query_row([number], |row| (0..columns.len()).map(|index| row.get(index)).collect::<Result<Vec<Cell>, _>>());

@@ -6,7 +6,7 @@ use denobridge_framework::erased::MoveSource;
 use denobridge_framework::prelude::*;
 use rusqlite::Connection;
 
-use crate::database::{DatabaseError, connected, has_table, quoted, transaction};
+use crate::database::{DatabaseError, has_table, quote_name, transaction, with_connection};
 
 /// Manages a table. Every table also has an integer primary key named `id`.
 #[derive(Model)]
@@ -15,7 +15,7 @@ pub(crate) struct Table {
     #[tf(computed, use_state_for_unknown)]
     id: Tf<String>,
     /// Name of the table. Changing this renames the table.
-    #[tf(required, validate = allowed)]
+    #[tf(required, validate = validate_table_name)]
     name: Tf<String>,
     /// The columns by name.
     #[tf(required)]
@@ -36,7 +36,7 @@ pub(crate) struct Column {
 
 /// Schema version 0, which stored columns as strings such as `pages integer`.
 #[derive(Model)]
-struct FirstTable {
+struct TableV0 {
     #[tf(required)]
     name: String,
     #[tf(required)]
@@ -45,12 +45,12 @@ struct FirstTable {
 
 /// A `terraform_data` resource that represents a table created by a provisioner.
 #[derive(Model)]
-struct HandMade {
+struct ProvisionedTable {
     /// The table's name.
     input: Value,
 }
 
-fn allowed(name: &str) -> Result<(), &'static str> {
+fn validate_table_name(name: &str) -> Result<(), &'static str> {
     let fine = !name.is_empty() && !name.starts_with("sqlite_") && !name.contains(['/', '\0']);
     if fine { Ok(()) } else { Err("must not be empty, begin with \"sqlite_\" or contain a slash") }
 }
@@ -82,9 +82,9 @@ impl Resource for Tables {
         let name = request.plan.name.require()?.clone();
         let mut parts = vec!["\"id\" INTEGER PRIMARY KEY".to_owned()];
         for (column, definition) in request.plan.columns.require()? {
-            parts.push(defined(column, definition)?);
+            parts.push(column_definition(column, definition)?);
         }
-        let statement = format!("CREATE TABLE {} ({})", quoted(&name), parts.join(", "));
+        let statement = format!("CREATE TABLE {} ({})", quote_name(&name), parts.join(", "));
         transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await?;
         Ok(Table { id: name.into(), ..request.plan })
     }
@@ -94,7 +94,7 @@ impl Resource for Tables {
         let name = request.state.name.known().or(request.state.id.known()).cloned().unwrap_or_default();
         let written = request.state.columns.into_known().unwrap_or_default();
         let sought = name.clone();
-        let found = connected(context, move |database| columns(database, &sought, &written)).await?;
+        let found = with_connection(context, move |database| read_columns(database, &sought, &written)).await?;
         Ok(found.map(|columns| Table { id: name.clone().into(), name: name.into(), columns: columns.into() }))
     }
 
@@ -103,25 +103,29 @@ impl Resource for Tables {
         let (old, new) = (request.prior.columns.require()?, request.plan.columns.require()?);
         let mut statements = Vec::new();
         if before != name {
-            statements.push(format!("ALTER TABLE {} RENAME TO {}", quoted(&before), quoted(&name)));
+            statements.push(format!("ALTER TABLE {} RENAME TO {}", quote_name(&before), quote_name(&name)));
         }
         for column in old.keys().filter(|column| !new.contains_key(*column)) {
-            statements.push(format!("ALTER TABLE {} DROP COLUMN {}", quoted(&name), quoted(column)));
+            statements.push(format!("ALTER TABLE {} DROP COLUMN {}", quote_name(&name), quote_name(column)));
         }
         for (column, definition) in new.iter().filter(|(column, _)| !old.contains_key(*column)) {
-            statements.push(format!("ALTER TABLE {} ADD COLUMN {}", quoted(&name), defined(column, definition)?));
+            statements.push(format!(
+                "ALTER TABLE {} ADD COLUMN {}",
+                quote_name(&name),
+                column_definition(column, definition)?
+            ));
         }
         transaction(context, move |database| Ok(database.execute_batch(&statements.join(";"))?)).await?;
         Ok(Table { id: name.into(), ..request.plan })
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
-        let statement = format!("DROP TABLE IF EXISTS {}", quoted(request.prior.name.require()?));
+        let statement = format!("DROP TABLE IF EXISTS {}", quote_name(request.prior.name.require()?));
         transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await
     }
 
     fn moves(&self) -> Moves<Table> {
-        Moves::default().from_model(MoveSource::of_type("terraform_data"), |old: HandMade| {
+        Moves::default().from_model(MoveSource::of_type("terraform_data"), |old: ProvisionedTable| {
             let Some(name) = old.input.as_str() else {
                 let detail = "The input of the terraform_data must be the table's name.";
                 return Err(Failure::new("Unable to move the table", detail));
@@ -132,7 +136,7 @@ impl Resource for Tables {
     }
 
     fn upgrades(&self) -> Upgrades {
-        Upgrades::default().step(0, |old: FirstTable| {
+        Upgrades::default().step(0, |old: TableV0| {
             let columns = old.columns.iter().filter_map(|column| column.split_once(' ')).map(|(name, kind)| {
                 let column = Column { kind: kind.into(), required: Tf::Null, default: Tf::Null };
                 (name.to_owned(), column)
@@ -143,8 +147,8 @@ impl Resource for Tables {
     }
 }
 
-fn defined(name: &str, column: &Column) -> Result<String, Failure> {
-    let mut text = format!("{} {}", quoted(name), column.kind.require()?.to_uppercase());
+fn column_definition(name: &str, column: &Column) -> Result<String, Failure> {
+    let mut text = format!("{} {}", quote_name(name), column.kind.require()?.to_uppercase());
     if column.required.known() == Some(&true) {
         text.push_str(" NOT NULL");
     }
@@ -155,7 +159,7 @@ fn defined(name: &str, column: &Column) -> Result<String, Failure> {
 }
 
 /// Reads the columns of a table, except `id`. Returns `None` if the table does not exist.
-fn columns(
+fn read_columns(
     database: &Connection,
     table: &str,
     written: &BTreeMap<String, Column>,
@@ -170,14 +174,14 @@ fn columns(
         // `false` and null are equivalent, so preserve the configured one.
         let said = written.get(&name).map(|column| column.required.clone()).unwrap_or_default();
         let required = if required || said.known() == Some(&true) { Tf::Known(required) } else { said };
-        Ok((name, Column { kind: kind.into(), required, default: default.map(unquoted).into() }))
+        Ok((name, Column { kind: kind.into(), required, default: default.map(unquote_literal).into() }))
     })?;
     let mut columns = rows.collect::<Result<BTreeMap<_, _>, _>>()?;
     columns.remove("id");
     Ok(Some(columns))
 }
 
-fn unquoted(literal: String) -> String {
+fn unquote_literal(literal: String) -> String {
     match literal.strip_prefix('\'').and_then(|text| text.strip_suffix('\'')) {
         Some(text) => text.replace("''", "'"),
         None => literal,

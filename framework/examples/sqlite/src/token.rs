@@ -39,7 +39,7 @@ impl EphemeralResource for Tokens {
         });
         let (row, value): (i64, String) = made.await?;
         *request.private = row;
-        *request.renew_at = Some(half_of(lifetime));
+        *request.renew_at = Some(renewal_time(lifetime));
         Ok(Token { value: Secret::new(value).into(), ..request.config })
     }
 
@@ -51,7 +51,7 @@ impl EphemeralResource for Tokens {
             _ => Ok(()),
         });
         renewed.await?;
-        *request.renew_at = Some(half_of(lifetime));
+        *request.renew_at = Some(renewal_time(lifetime));
         Ok(())
     }
 
@@ -63,6 +63,6 @@ impl EphemeralResource for Tokens {
 }
 
 /// Renew at half the lifetime, so that the token survives one failed renewal.
-fn half_of(lifetime: u32) -> SystemTime {
+fn renewal_time(lifetime: u32) -> SystemTime {
     SystemTime::now() + Duration::from_secs(lifetime.into()) / 2
 }

@@ -6,23 +6,23 @@
 use std::path::Path;
 
 use denobridge_core::cty::Value;
-use denobridge_raw_client::{Answers, Plugin, Script, every_procedure, go_host};
+use denobridge_raw_client::{CallPlan, CallResults, Plugin, call_every_procedure, go_host};
 use rusqlite::Connection;
 use serde_json::{Value as Json, json};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-sqlite");
 
 /// A database with a table whose column `pin` holds a secret.
-fn library(folder: &Path) -> Connection {
+fn create_database(folder: &Path) -> Connection {
     let database = Connection::open(folder.join("library.db")).unwrap();
     database.execute_batch("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pin TEXT)").unwrap();
     database
 }
 
-fn script(folder: &Path) -> Script {
+fn script(folder: &Path) -> CallPlan {
     let path = |name: &str| folder.join(name).to_string_lossy().into_owned();
     let values = json!({ "type": ["object", { "title": "string" }], "value": { "title": "One" } });
-    Script {
+    CallPlan {
         provider: json!({ "file": path("library.db"), "token_lifetime": 600 }),
         resource: Some(("sqlite_row", json!({ "table": "books", "values": values, "secrets": { "pin": "canary" } }))),
         import_id: "books/1:title",
@@ -37,7 +37,7 @@ fn script(folder: &Path) -> Script {
 }
 
 /// Asserts that each RPC's response contains the given text.
-fn has(answers: &Answers, expected: &[(&str, &str)]) {
+fn assert_responses_contain(answers: &CallResults, expected: &[(&str, &str)]) {
     for (name, part) in expected {
         let answer = answers[name].as_ref().unwrap();
         assert!(answer.text.contains(part), "{name}: {answer:?}");
@@ -49,19 +49,19 @@ fn has(answers: &Answers, expected: &[(&str, &str)]) {
 #[tokio::test]
 async fn serves_component_rpcs() {
     let folder = tempfile::tempdir().unwrap();
-    let database = library(folder.path());
+    let database = create_database(folder.path());
     // For a row to be there still when rows are listed.
     database.execute_batch("INSERT INTO books (id, title, pin) VALUES (7, 'Seven', 'canary')").unwrap();
     let plugin = Plugin::start(PROGRAM).await;
-    let script = Script { import_id: "books/7:title", ..script(folder.path()) };
-    let answers = every_procedure(&plugin, &script).await;
+    let script = CallPlan { import_id: "books/7:title", ..script(folder.path()) };
+    let answers = call_every_procedure(&plugin, &script).await;
     for (name, answer) in &answers {
         let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
         assert_eq!(answer.failed, *name == "MoveResourceState", "{name}: {answer:#?}");
         let shown = answer.text.contains("canary");
         assert!(!shown || *name == "UpgradeResourceState from version 0", "{name} shows the secret: {answer:#?}");
     }
-    has(
+    assert_responses_contain(
         &answers,
         &[
             ("GetMetadata", "sqlite_backup"),
@@ -95,18 +95,18 @@ async fn serves_component_rpcs() {
 #[tokio::test]
 async fn serves_table_move_and_upgrade_rpcs() {
     let folder = tempfile::tempdir().unwrap();
-    drop(library(folder.path()));
+    drop(create_database(folder.path()));
     let plugin = Plugin::start(PROGRAM).await;
     let column = json!({ "type": "text", "required": null, "default": null });
     let input = json!({ "type": "string", "value": "books" });
-    let script = Script {
+    let script = CallPlan {
         provider: script(folder.path()).provider,
         resource: Some(("sqlite_table", json!({ "name": "others", "columns": { "title": column } }))),
         import_id: "books",
         moved: Some(("terraform_data", json!({ "id": "8a0e", "input": input }))),
-        ..Script::default()
+        ..CallPlan::default()
     };
-    let answers = every_procedure(&plugin, &script).await;
+    let answers = call_every_procedure(&plugin, &script).await;
     for name in [
         "ValidateResourceConfig",
         "PlanResourceChange",
@@ -121,11 +121,11 @@ async fn serves_table_move_and_upgrade_rpcs() {
         let answer = answers[name].as_ref().unwrap();
         assert!(!answer.failed, "{name}: {answer:#?}");
     }
-    has(&answers, &[("ImportResourceState", "books"), ("MoveResourceState", "books")]);
+    assert_responses_contain(&answers, &[("ImportResourceState", "books"), ("MoveResourceState", "books")]);
 }
 
 /// Validates and replaces nondeterministic values.
-fn settled(mut answers: Json) -> Json {
+fn normalize_responses(mut answers: Json) -> Json {
     let mut replace = |pointer: &str, is_right: fn(&str) -> bool| {
         let value = answers.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer}"));
         let text = value.as_str().unwrap();
@@ -145,10 +145,10 @@ fn settled(mut answers: Json) -> Json {
 #[tokio::test]
 async fn go_host_responses_match_snapshot() {
     let folder = tempfile::tempdir().unwrap();
-    drop(library(folder.path()));
+    drop(create_database(folder.path()));
     let build = Path::new(env!("CARGO_TARGET_TMPDIR")).join("go-host-of-sqlite");
     let arguments = ["-plugin", PROGRAM, "-provider", "sqlite", "-protocol", "6"];
-    let answers = settled(go_host::answers(&build, &arguments, folder.path()).await);
+    let answers = normalize_responses(go_host::collect_responses(&build, &arguments, folder.path()).await);
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/go_host_answers.json");
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::write(&file, serde_json::to_string_pretty(&answers).unwrap() + "\n").unwrap();

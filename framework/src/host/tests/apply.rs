@@ -1,8 +1,12 @@
 use super::*;
 
 /// Plans and applies.
-async fn apply(fake: Fake, name: &str, prior: Option<ResourceState>) -> (Step<Option<ResourceState>>, Vec<String>) {
-    with(fake, async |resource| {
+async fn apply(
+    fake: FakeProvider,
+    name: &str,
+    prior: Option<ResourceState>,
+) -> (Step<Option<ResourceState>>, Vec<String>) {
+    with_host(fake, async |resource| {
         let plan = resource.plan(&config(name), prior.as_ref()).await.value.unwrap();
         resource.apply(&plan, &config(name)).await
     })
@@ -11,7 +15,7 @@ async fn apply(fake: Fake, name: &str, prior: Option<ResourceState>) -> (Step<Op
 
 #[tokio::test]
 async fn replans_create_before_apply() {
-    let (step, asked) = apply(Fake::default(), "a", None).await;
+    let (step, asked) = apply(FakeProvider::default(), "a", None).await;
     let created = step.value.unwrap();
     assert_eq!(created.value, thing("a", Value::string("1")));
     assert_eq!((created.private, created.tainted), (Bytes::from_static(b"stored"), false));
@@ -22,14 +26,14 @@ async fn replans_create_before_apply() {
 
 #[tokio::test]
 async fn no_op_sends_no_apply_request() {
-    let (step, asked) = apply(Fake::default(), "a", Some(state("a", "1"))).await;
+    let (step, asked) = apply(FakeProvider::default(), "a", Some(state("a", "1"))).await;
     assert_eq!(step.value, Some(state("a", "1")));
     assert_eq!(asked.len(), 2, "only the plan: {asked:?}");
 }
 
 #[tokio::test]
 async fn replacement_deletes_before_creating() {
-    let (step, asked) = apply(replacing(), "b", Some(state("a", "9"))).await;
+    let (step, asked) = apply(replacing_provider(), "b", Some(state("a", "9"))).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     assert_eq!(step.value.unwrap().value, thing("b", Value::string("1")));
     let applies: Vec<_> = asked.iter().filter(|line| line.starts_with("apply")).collect();
@@ -39,23 +43,23 @@ async fn replacement_deletes_before_creating() {
 #[tokio::test]
 async fn rejects_inconsistent_final_plan() {
     let first = std::sync::atomic::AtomicBool::new(true);
-    let fake = Fake {
+    let fake = FakeProvider {
         plan: Box::new(move |_, response| {
             let id = if first.swap(false, std::sync::atomic::Ordering::SeqCst) { "1" } else { "2" };
             PlanResourceChangeResponse { planned_state: thing("a", Value::string(id)).into(), ..response }
         }),
-        ..Fake::default()
+        ..FakeProvider::default()
     };
     let (step, asked) = apply(fake, "a", None).await;
-    assert_eq!((step.value, rules_of(&step.report)), (None, vec![Rule::FinalPlan]));
+    assert_eq!((step.value, violated_rules(&step.report)), (None, vec![Rule::FinalPlan]));
     assert!(!asked.iter().any(|line| line.starts_with("apply")));
 }
 
 #[tokio::test]
 async fn partial_create_is_tainted() {
-    let fake = Fake {
+    let fake = FakeProvider {
         apply: Box::new(|_, response| ApplyResourceChangeResponse { diagnostics: error("half done"), ..response }),
-        ..Fake::default()
+        ..FakeProvider::default()
     };
     let (step, _) = apply(fake, "a", None).await;
     assert!(step.report.failed());
@@ -67,13 +71,13 @@ async fn partial_create_is_tainted() {
 #[tokio::test]
 async fn failed_update_keeps_returned_or_prior_state() {
     for (answer, expected) in [(Some("half"), "half"), (None, "a")] {
-        let fake = Fake {
+        let fake = FakeProvider {
             apply: Box::new(move |_, response| ApplyResourceChangeResponse {
                 new_state: answer.map(|name| thing(name, Value::string("1")).into()).unwrap_or_default(),
                 diagnostics: error("no"),
                 ..response
             }),
-            ..Fake::default()
+            ..FakeProvider::default()
         };
         let (step, _) = apply(fake, "b", Some(state("a", "1"))).await;
         let left = step.value.unwrap();
@@ -83,15 +87,15 @@ async fn failed_update_keeps_returned_or_prior_state() {
 
 #[tokio::test]
 async fn failed_delete_keeps_state() {
-    let fake = Fake {
+    let fake = FakeProvider {
         apply: Box::new(|request, response| ApplyResourceChangeResponse {
             new_state: request.prior_state.clone(),
             diagnostics: error("in use"),
             ..response
         }),
-        ..Fake::default()
+        ..FakeProvider::default()
     };
-    let (step, _) = with(fake, async |resource| resource.destroy(&state("a", "1")).await).await;
+    let (step, _) = with_host(fake, async |resource| resource.destroy(&state("a", "1")).await).await;
     assert_eq!(step.report.diagnostics.len(), 1, "nothing is said beside the provider's own error");
     assert_eq!(step.value.unwrap().value, state("a", "1").value);
 }
@@ -109,15 +113,15 @@ async fn invalid_results_fail_and_keep_known_values() {
         ),
     ];
     for (answer, rule, kept) in cases {
-        let fake = Fake {
+        let fake = FakeProvider {
             apply: Box::new(move |_, response| ApplyResourceChangeResponse {
                 new_state: answer.clone().into(),
                 ..response
             }),
-            ..Fake::default()
+            ..FakeProvider::default()
         };
         let (step, _) = apply(fake, "a", None).await;
-        assert_eq!(rules_of(&step.report), [rule]);
+        assert_eq!(violated_rules(&step.report), [rule]);
         assert_eq!(step.value.as_ref().map(|left| &left.value), kept.as_ref());
         assert!(step.value.is_none_or(|left| left.tainted), "a creation with a broken result is replaced");
     }
@@ -125,7 +129,7 @@ async fn invalid_results_fail_and_keep_known_values() {
 
 #[tokio::test]
 async fn rejects_unknown_config() {
-    let (step, asked) = with(Fake::default(), async |resource| {
+    let (step, asked) = with_host(FakeProvider::default(), async |resource| {
         let open = config("a").with_attribute("name", Value::unknown(Type::String));
         let plan = resource.plan(&open, None).await.value.unwrap();
         resource.apply(&plan, &open).await
@@ -137,7 +141,7 @@ async fn rejects_unknown_config() {
 
 #[tokio::test]
 async fn unknown_values_may_become_known() {
-    let (step, _) = with(Fake::default(), async |resource| {
+    let (step, _) = with_host(FakeProvider::default(), async |resource| {
         let open = config("a").with_attribute("name", Value::unknown(Type::String));
         let plan = resource.plan(&open, None).await.value.unwrap();
         resource.apply(&plan, &config("a")).await

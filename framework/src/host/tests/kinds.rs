@@ -2,17 +2,17 @@
 
 use denobridge_core::DynamicValue;
 
-use super::twisted::{Change, Twisted, host_of, id, written};
+use super::mutating_provider::{Change, MutatingProvider, id, start_host, user_config};
 use super::*;
 use crate::server::tests::fixtures::{self, CANARY};
 
 #[tokio::test]
 async fn reads_data_source() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let lookup = host.data_source("test_lookup", "x").unwrap();
-    let config = lookup.config(&written("x")).unwrap();
+    let config = lookup.config(&user_config("x")).unwrap();
     assert_eq!(id(&lookup.read(&config).await.expect_some()), Some("1"));
-    let failed = lookup.read(&lookup.config(&written("fail")).unwrap()).await;
+    let failed = lookup.read(&lookup.config(&user_config("fail")).unwrap()).await;
     assert!(!failed.report.to_string().contains(CANARY), "{}", failed.report);
     assert!(failed.expect_error("Failed to read test_lookup").is_none());
     let open = config.with_attribute("does", Value::unknown(Type::String));
@@ -31,9 +31,9 @@ async fn rejects_invalid_data_source_responses() {
         (|r| ReadDataSourceResponse { deferred: Some(Deferred::AbsentPrerequisite), ..r }, Rule::Deferral),
     ];
     for (read, rule) in cases {
-        let host = host_of(Twisted { read, ..Twisted::default() }).await;
+        let host = start_host(MutatingProvider { read, ..MutatingProvider::default() }).await;
         let lookup = host.data_source("test_lookup", "x").unwrap();
-        let step = lookup.read(&lookup.config(&written("x")).unwrap()).await;
+        let step = lookup.read(&lookup.config(&user_config("x")).unwrap()).await;
         assert!(step.report.to_string().contains("data.test_lookup.x"), "{}", step.report);
         assert!(step.expect_violation(rule).is_none());
     }
@@ -42,15 +42,15 @@ async fn rejects_invalid_data_source_responses() {
 #[tokio::test]
 async fn validation_must_be_deterministic() {
     let fickle = |number| if number == 0 { Diagnostics::new() } else { error("not today") };
-    let host = host_of(Twisted { validate: fickle, ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { validate: fickle, ..MutatingProvider::default() }).await;
     let lookup = host.data_source("test_lookup", "x").unwrap();
-    let config = lookup.config(&written("x")).unwrap();
+    let config = lookup.config(&user_config("x")).unwrap();
     lookup.validate(&config).await.expect_ok();
     let step = lookup.validate(&config).await;
     assert!(step.report.to_string().contains("first no diagnostics, then not today"), "{}", step.report);
     step.expect_violation(Rule::Validation);
     // Another configuration of the provider may well change what it accepts.
-    let host = host_of(Twisted { validate: fickle, ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { validate: fickle, ..MutatingProvider::default() }).await;
     let lookup = host.data_source("test_lookup", "x").unwrap();
     lookup.validate(&config).await.expect_ok();
     host.configure(&Value::object::<&str>([])).await.expect_ok();
@@ -60,21 +60,21 @@ async fn validation_must_be_deterministic() {
 
 #[tokio::test]
 async fn opens_renews_and_closes_ephemeral_resource() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let token = host.ephemeral_resource("test_token", "x").unwrap();
-    let config = token.config(&written("later fail")).unwrap();
+    let config = token.config(&user_config("later fail")).unwrap();
     let open = token.open(&config).await.expect_some();
     assert_eq!(id(&open.value), Some("1"));
     let renewed = token.renew(open).await.expect_error("Failed to renew test_token");
     assert_eq!(renewed.renew_at, None);
     let renewed = token.renew(renewed).await.expect_error("Nothing to renew");
     token.close(renewed).await.expect_error("Failed to close test_token");
-    token.open(&token.config(&written("other")).unwrap()).await.expect_error("does not match config value");
+    token.open(&token.config(&user_config("other")).unwrap()).await.expect_error("does not match config value");
     let open: Change<OpenEphemeralResourceResponse> = |response| OpenEphemeralResourceResponse {
         result: fixtures::object("z", Value::string("1")).into(),
         ..response
     };
-    let host = host_of(Twisted { open, ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { open, ..MutatingProvider::default() }).await;
     let token = host.ephemeral_resource("test_token", "x").unwrap();
     assert_eq!(token.open(&config).await.expect_violation(Rule::Ephemeral), None);
 }
@@ -82,16 +82,17 @@ async fn opens_renews_and_closes_ephemeral_resource() {
 #[tokio::test]
 async fn plans_action_and_reports_progress() {
     #[derive(Default)]
-    struct Watcher(Mutex<Vec<String>>);
-    impl denobridge_core::call::ProgressSink for Watcher {
+    struct ProgressObserver(Mutex<Vec<String>>);
+    impl denobridge_core::call::ProgressSink for ProgressObserver {
         fn progress(&self, message: &str) {
             self.0.lock().unwrap().push(message.to_owned());
         }
     }
-    let watcher = Arc::new(Watcher::default());
-    let host = host_of(Twisted::default()).await.with_call(Call::new().with_progress(Arc::clone(&watcher) as _));
+    let watcher = Arc::new(ProgressObserver::default());
+    let host =
+        start_host(MutatingProvider::default()).await.with_call(Call::new().with_progress(Arc::clone(&watcher) as _));
     let reboot = host.action("test_reboot", "x").unwrap();
-    let config = reboot.config(&written("x")).unwrap();
+    let config = reboot.config(&user_config("x")).unwrap();
     let told = reboot.invoke(&config).await.expect_ok();
     assert_eq!(told, ["one", "two (sensitive)"]);
     assert_eq!(*watcher.0.lock().unwrap(), told);
@@ -107,22 +108,24 @@ async fn rejects_invalid_action_responses() {
         (|events| [&events[..], &events[..1]].concat(), "after its completion event"),
     ];
     for (action, text) in cases {
-        let host = host_of(Twisted { action, ..Twisted::default() }).await;
+        let host = start_host(MutatingProvider { action, ..MutatingProvider::default() }).await;
         let reboot = host.action("test_reboot", "x").unwrap();
-        let step = reboot.invoke(&reboot.config(&written("x")).unwrap()).await;
+        let step = reboot.invoke(&reboot.config(&user_config("x")).unwrap()).await;
         assert!(step.report.to_string().contains(text), "{}", step.report);
         let _ = step.expect_violation(Rule::Protocol);
     }
     let plan_action: Change<PlanActionResponse> =
         |response| PlanActionResponse { deferred: Some(Deferred::ProviderConfigUnknown), ..response };
-    let host = host_of(Twisted { plan_action, ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { plan_action, ..MutatingProvider::default() }).await;
     let reboot = host.action("test_reboot", "x").unwrap();
-    assert!(reboot.invoke(&reboot.config(&written("x")).unwrap()).await.expect_violation(Rule::Deferral).is_empty());
+    assert!(
+        reboot.invoke(&reboot.config(&user_config("x")).unwrap()).await.expect_violation(Rule::Deferral).is_empty()
+    );
 }
 
 #[tokio::test]
 async fn lists_importable_objects() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let things = host.list_resource("test_object", "x").unwrap();
     let config = things.config(&Value::object([("does", Value::string("x"))])).unwrap();
     let found = things.list(&config, true, 2).await.expect_ok();
@@ -154,7 +157,7 @@ async fn rejects_invalid_list_results() {
         ),
     ];
     for (list, rule) in cases {
-        let host = host_of(Twisted { list, ..Twisted::default() }).await;
+        let host = start_host(MutatingProvider { list, ..MutatingProvider::default() }).await;
         let things = host.list_resource("test_object", "x").unwrap();
         let config = things.config(&Value::object([("does", Value::string("x"))])).unwrap();
         let _ = things.list(&config, true, 5).await.expect_violation(rule);
@@ -163,7 +166,7 @@ async fn rejects_invalid_list_results() {
 
 #[tokio::test]
 async fn calls_function_like_terraform() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let repeat = host.function("repeat").unwrap();
     assert_eq!(repeat.signature().parameters.len(), 2);
     let (text, count) = (Value::string("ab"), Value::string("2"));
@@ -185,8 +188,8 @@ async fn calls_function_like_terraform() {
 
 #[tokio::test]
 async fn rejects_invalid_function_results() {
-    type Answer = fn(usize, CallFunctionResponse) -> CallFunctionResponse;
-    let cases: [(Answer, Rule); 4] = [
+    type ResponseMutator = fn(usize, CallFunctionResponse) -> CallFunctionResponse;
+    let cases: [(ResponseMutator, Rule); 4] = [
         (|_, _| CallFunctionResponse::default(), Rule::Protocol),
         (|_, r| CallFunctionResponse { result: Value::bool(true).into(), ..r }, Rule::Conformance),
         (|number, r| CallFunctionResponse { result: Value::string(number.to_string()).into(), ..r }, Rule::Protocol),
@@ -199,7 +202,7 @@ async fn rejects_invalid_function_results() {
         ),
     ];
     for (call, rule) in cases {
-        let host = host_of(Twisted { call, ..Twisted::default() }).await;
+        let host = start_host(MutatingProvider { call, ..MutatingProvider::default() }).await;
         let repeat = host.function("repeat").unwrap();
         let arguments = [Value::string("ab"), Value::number(2)];
         let _ = repeat.call(&arguments).await;
@@ -209,9 +212,9 @@ async fn rejects_invalid_function_results() {
 
 #[tokio::test]
 async fn state_store_round_trips_states() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let store = host.state_store("test_store").unwrap();
-    let config = store.config(&written("x")).unwrap();
+    let config = store.config(&user_config("x")).unwrap();
     let store = store.configure_with_chunks_of(&config, 4).await.expect_some();
     assert_eq!(store.chunk_size(), 4);
     let lock = store.lock("a", "apply").await.expect_some();
@@ -258,9 +261,9 @@ async fn rejects_invalid_state_store_responses() {
         ),
     ];
     for (chunks, text) in cases {
-        let host = host_of(Twisted { chunks, ..Twisted::default() }).await;
+        let host = start_host(MutatingProvider { chunks, ..MutatingProvider::default() }).await;
         let store = host.state_store("test_store").unwrap();
-        let config = store.config(&written("x")).unwrap();
+        let config = store.config(&user_config("x")).unwrap();
         let store = store.configure_with_chunks_of(&config, 4).await.expect_some();
         store.write("a", Bytes::from_static(b"0123456789")).await.expect_ok();
         let step = store.read("a").await;
@@ -273,15 +276,15 @@ async fn rejects_invalid_state_store_responses() {
         |response| ConfigureStateStoreResponse { chunk_size: (128 << 20) + 1, ..response },
     ];
     for configure in sizes {
-        let host = host_of(Twisted { configure, ..Twisted::default() }).await;
+        let host = start_host(MutatingProvider { configure, ..MutatingProvider::default() }).await;
         let store = host.state_store("test_store").unwrap();
-        let config = store.config(&written("x")).unwrap();
+        let config = store.config(&user_config("x")).unwrap();
         assert!(store.configure(&config).await.expect_violation(Rule::Protocol).is_none());
     }
     let lock: Change<LockStateResponse> = |response| LockStateResponse { lock_id: String::new(), ..response };
-    let host = host_of(Twisted { lock, ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { lock, ..MutatingProvider::default() }).await;
     let store = host.state_store("test_store").unwrap();
-    let config = store.config(&written("x")).unwrap();
+    let config = store.config(&user_config("x")).unwrap();
     let store = store.configure(&config).await.expect_some();
     assert_eq!(store.chunk_size(), 8 << 20, "what Terraform asks for");
     assert_eq!(store.lock("a", "plan").await.expect_violation(Rule::Protocol), None);
@@ -289,27 +292,27 @@ async fn rejects_invalid_state_store_responses() {
 
 #[tokio::test]
 async fn metadata_must_match_schema() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     assert_eq!(host.metadata().await.expect_some().data_sources, ["test_lookup".into()]);
     let cases: [Change<GetMetadataResponse>; 2] = [
         |response| GetMetadataResponse { actions: vec!["other".into()], ..response },
         |response| GetMetadataResponse { server_capabilities: ServerCapabilities::default(), ..response },
     ];
     for metadata in cases {
-        let host = host_of(Twisted { metadata, ..Twisted::default() }).await;
+        let host = start_host(MutatingProvider { metadata, ..MutatingProvider::default() }).await;
         let _ = host.metadata().await.expect_violation(Rule::Protocol);
     }
 }
 
 #[tokio::test]
 async fn sends_provider_meta() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let meta = Value::object([("team", Value::string("core"))]);
     let lookup = |host: &Host| {
         let host = host.clone();
         async move {
             let lookup = host.data_source("test_lookup", "x").unwrap();
-            let config = lookup.config(&written("meta")).unwrap();
+            let config = lookup.config(&user_config("meta")).unwrap();
             lookup.read(&config).await.expect_some().attribute("id").cloned()
         }
     };

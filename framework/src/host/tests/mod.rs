@@ -16,26 +16,26 @@ use super::*;
 
 mod apply;
 mod kinds;
+mod mutating_provider;
 mod objects;
 mod plan;
 mod state;
-mod twisted;
 
 /// Modifies valid responses.
-type Twist<Request, Response> = Box<dyn Fn(&Request, Response) -> Response + Send + Sync>;
+type ResponseMutator<Request, Response> = Box<dyn Fn(&Request, Response) -> Response + Send + Sync>;
 
 /// A provider of one resource, `fake_thing`, that behaves well unless a case puts something else in place.
-struct Fake {
-    plan: Twist<PlanResourceChangeRequest, PlanResourceChangeResponse>,
-    apply: Twist<ApplyResourceChangeRequest, ApplyResourceChangeResponse>,
-    read: Twist<ReadResourceRequest, ReadResourceResponse>,
+struct FakeProvider {
+    plan: ResponseMutator<PlanResourceChangeRequest, PlanResourceChangeResponse>,
+    apply: ResponseMutator<ApplyResourceChangeRequest, ApplyResourceChangeResponse>,
+    read: ResponseMutator<ReadResourceRequest, ReadResourceResponse>,
     import: ImportResourceStateResponse,
     plan_destroy: bool,
     /// The requests in order, each with what tells it from others of its kind.
     asked: Arc<Mutex<Vec<String>>>,
 }
 
-impl Default for Fake {
+impl Default for FakeProvider {
     fn default() -> Self {
         Self {
             plan: Box::new(|_, response| response),
@@ -78,12 +78,12 @@ fn state(name: &str, id: &str) -> ResourceState {
     }
 }
 
-fn decoded(value: &denobridge_core::DynamicValue) -> Value {
+fn decode_thing(value: &denobridge_core::DynamicValue) -> Value {
     value.decode(&schema().implied_type()).unwrap()
 }
 
-fn shown(value: &denobridge_core::DynamicValue) -> String {
-    let value = decoded(value);
+fn format_name(value: &denobridge_core::DynamicValue) -> String {
+    let value = decode_thing(value);
     if value.is_null() { "nothing".to_owned() } else { format!("{:?}", value.attribute("name").unwrap()) }
 }
 
@@ -91,14 +91,14 @@ fn error(summary: &str) -> Diagnostics {
     Diagnostic::error(summary, "").into()
 }
 
-impl Fake {
-    fn note(&self, text: String) {
+impl FakeProvider {
+    fn record_call(&self, text: String) {
         self.asked.lock().unwrap().push(text);
     }
 }
 
 #[async_trait]
-impl Provider for Fake {
+impl Provider for FakeProvider {
     async fn get_provider_schema(
         &self,
         _: &Call,
@@ -117,7 +117,7 @@ impl Provider for Fake {
         _: &Call,
         request: ValidateResourceConfigRequest,
     ) -> Result<ValidateResourceConfigResponse, CallError> {
-        self.note(format!("validate {}", shown(&request.config)));
+        self.record_call(format!("validate {}", format_name(&request.config)));
         Ok(ValidateResourceConfigResponse::default())
     }
 
@@ -126,8 +126,8 @@ impl Provider for Fake {
         _: &Call,
         request: PlanResourceChangeRequest,
     ) -> Result<PlanResourceChangeResponse, CallError> {
-        self.note(format!("plan {} to {}", shown(&request.prior_state), shown(&request.config)));
-        let proposed = decoded(&request.proposed_new_state);
+        self.record_call(format!("plan {} to {}", format_name(&request.prior_state), format_name(&request.config)));
+        let proposed = decode_thing(&request.proposed_new_state);
         let planned = match proposed.attribute("id") {
             _ if proposed.is_null() => proposed,
             Some(id) if id.is_null() => proposed.with_attribute("id", Value::unknown(Type::String)),
@@ -148,12 +148,12 @@ impl Provider for Fake {
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
         let private = String::from_utf8_lossy(&request.planned_private).into_owned();
-        self.note(format!(
+        self.record_call(format!(
             "apply {} to {} with {private:?}",
-            shown(&request.prior_state),
-            shown(&request.planned_state)
+            format_name(&request.prior_state),
+            format_name(&request.planned_state)
         ));
-        let planned = decoded(&request.planned_state);
+        let planned = decode_thing(&request.planned_state);
         let new_state = match planned.attribute("id") {
             Some(id) if !id.is_known() => planned.with_attribute("id", Value::string("1")),
             _ => planned,
@@ -167,7 +167,7 @@ impl Provider for Fake {
     }
 
     async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
-        self.note(format!("read {}", shown(&request.current_state)));
+        self.record_call(format!("read {}", format_name(&request.current_state)));
         let response = ReadResourceResponse {
             new_state: request.current_state.clone(),
             private: request.private.clone(),
@@ -181,7 +181,7 @@ impl Provider for Fake {
         _: &Call,
         request: ImportResourceStateRequest,
     ) -> Result<ImportResourceStateResponse, CallError> {
-        self.note(format!("import {}", request.id));
+        self.record_call(format!("import {}", request.id));
         Ok(self.import.clone())
     }
 
@@ -190,14 +190,14 @@ impl Provider for Fake {
         _: &Call,
         request: UpgradeResourceStateRequest,
     ) -> Result<UpgradeResourceStateResponse, CallError> {
-        self.note(format!("upgrade from {}", request.version));
+        self.record_call(format!("upgrade from {}", request.version));
         let upgraded_state = denobridge_core::DynamicValue::Json(request.raw_state.json);
         Ok(UpgradeResourceStateResponse { upgraded_state, diagnostics: Diagnostics::new() })
     }
 }
 
 /// Runs a case with a host of a provider.
-async fn with<T>(fake: Fake, case: impl AsyncFnOnce(ResourceHost<'_>) -> T) -> (T, Vec<String>) {
+async fn with_host<T>(fake: FakeProvider, case: impl AsyncFnOnce(ResourceHost<'_>) -> T) -> (T, Vec<String>) {
     let asked = Arc::clone(&fake.asked);
     let host = Host::start(Arc::new(fake), HostOptions::default()).await.unwrap();
     let result = case(host.resource("fake_thing", "x").unwrap()).await;
@@ -205,17 +205,17 @@ async fn with<T>(fake: Fake, case: impl AsyncFnOnce(ResourceHost<'_>) -> T) -> (
     (result, asked)
 }
 
-fn rules_of(report: &Report) -> Vec<Rule> {
+fn violated_rules(report: &Report) -> Vec<Rule> {
     report.violations.iter().map(|violation| violation.rule).collect()
 }
 
 /// A provider that replaces whenever the name changes.
-fn replacing() -> Fake {
-    Fake {
+fn replacing_provider() -> FakeProvider {
+    FakeProvider {
         plan: Box::new(|_, response| PlanResourceChangeResponse {
             requires_replace: vec![Path::root().attribute("name")],
             ..response
         }),
-        ..Fake::default()
+        ..FakeProvider::default()
     }
 }

@@ -1,6 +1,6 @@
 //! Tests import by identity, moves, configuration generation and convergence.
 
-use super::twisted::{Change, Twisted, host_of, id, written};
+use super::mutating_provider::{Change, MutatingProvider, id, start_host, user_config};
 use super::*;
 use crate::Context;
 use crate::erased::{Create, Delete, ErasedResource, Outcome, Read, Update};
@@ -8,16 +8,16 @@ use crate::host::{Converged, MovedFrom};
 use crate::server::tests::fixtures;
 
 /// A resource that writes configurations.
-struct Writer;
+struct ConfigGenerator;
 
 #[async_trait]
-impl ErasedResource for Writer {
+impl ErasedResource for ConfigGenerator {
     fn schema(&self) -> Schema {
         fixtures::schema()
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        fixtures::validated(config)
+        fixtures::validate_config(config)
     }
 
     async fn create(&self, _: &Context, request: Create<'_>) -> Outcome {
@@ -47,7 +47,7 @@ fn identity(id: &str) -> Value {
 
 #[tokio::test]
 async fn imports_by_identity() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let object = host.resource("test_object", "x").unwrap();
     let found = object.import_by_identity(&identity("7")).await.expect_some();
     assert_eq!((id(&found.value), found.identity), (Some("7"), Some(identity("7"))));
@@ -69,7 +69,7 @@ async fn rejects_missing_or_mismatched_import_identity() {
         response.imported_resources[0].identity = None;
         response
     };
-    let host = host_of(Twisted { import: none, ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { import: none, ..MutatingProvider::default() }).await;
     let object = host.resource("test_object", "x").unwrap();
     assert_eq!(object.import_by_identity(&identity("7")).await.expect_violation(Rule::Import), None);
 
@@ -78,7 +78,7 @@ async fn rejects_missing_or_mismatched_import_identity() {
         response.imported_resources[0].state = fixtures::object("x", Value::string("8")).into();
         response
     };
-    let host = host_of(Twisted { import: other, ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { import: other, ..MutatingProvider::default() }).await;
     let object = host.resource("test_object", "x").unwrap();
     assert_eq!(object.import_by_identity(&identity("7")).await.expect_violation(Rule::Identity), None);
 }
@@ -87,7 +87,7 @@ async fn rejects_missing_or_mismatched_import_identity() {
 async fn rejects_identity_changes() {
     let read_resource: Change<ReadResourceResponse> =
         |response| ReadResourceResponse { new_identity: Some(identity("8").into()), ..response };
-    let host = host_of(Twisted { read_resource, ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { read_resource, ..MutatingProvider::default() }).await;
     let object = host.resource("test_object", "x").unwrap();
     let state = ResourceState {
         value: fixtures::object("x", Value::string("7")),
@@ -110,7 +110,7 @@ fn old_thing() -> MovedFrom {
 
 #[tokio::test]
 async fn moves_state_from_another_type() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let object = host.resource("test_object", "x").unwrap();
     let moved = object.move_from(&old_thing()).await.expect_some();
     assert_eq!((id(&moved.value), moved.identity), (Some("7"), Some(identity("7"))));
@@ -128,7 +128,7 @@ async fn moves_state_from_another_type() {
         (|r| MoveResourceStateResponse { target_state: Value::bool(true).into(), ..r }, Rule::Conformance),
     ];
     for (take_over, rule) in cases {
-        let host = host_of(Twisted { take_over, ..Twisted::default() }).await;
+        let host = start_host(MutatingProvider { take_over, ..MutatingProvider::default() }).await;
         let object = host.resource("test_object", "x").unwrap();
         assert_eq!(object.move_from(&old_thing()).await.expect_violation(rule), None);
     }
@@ -136,8 +136,8 @@ async fn moves_state_from_another_type() {
 
 #[tokio::test]
 async fn validates_generated_config() {
-    let generating = || fixtures::builder().resource("test_writer", Box::new(Writer)).build().unwrap();
-    let host = host_of(Twisted { inner: Arc::new(generating()), ..Twisted::default() }).await;
+    let generating = || fixtures::builder().resource("test_writer", Box::new(ConfigGenerator)).build().unwrap();
+    let host = start_host(MutatingProvider { inner: Arc::new(generating()), ..MutatingProvider::default() }).await;
     let writer = host.resource("test_writer", "x").unwrap();
     let state = ResourceState {
         value: fixtures::object("x", Value::string("7")),
@@ -153,31 +153,33 @@ async fn validates_generated_config() {
         |r| GenerateResourceConfigResponse { config: Default::default(), ..r },
     ];
     for generate in cases {
-        let host = host_of(Twisted { inner: Arc::new(generating()), generate, ..Twisted::default() }).await;
+        let host =
+            start_host(MutatingProvider { inner: Arc::new(generating()), generate, ..MutatingProvider::default() })
+                .await;
         let writer = host.resource("test_writer", "x").unwrap();
         assert_eq!(writer.generate_config(&state).await.expect_violation(Rule::Protocol), None);
     }
     let invalid = ResourceState { value: fixtures::object("invalid", Value::string("7")), ..state.clone() };
-    let host = host_of(Twisted { inner: Arc::new(generating()), ..Twisted::default() }).await;
+    let host = start_host(MutatingProvider { inner: Arc::new(generating()), ..MutatingProvider::default() }).await;
     assert_eq!(
         host.resource("test_writer", "x").unwrap().generate_config(&invalid).await.expect_error("invalid"),
         None
     );
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let plain = host.resource("test_plain", "x").unwrap();
     assert_eq!(plain.generate_config(&state).await.expect_error("does not support GenerateResourceConfig"), None);
 }
 
 #[tokio::test]
 async fn converges_in_one_apply() {
-    let host = host_of(Twisted::default()).await;
+    let host = start_host(MutatingProvider::default()).await;
     let object = host.resource("test_object", "x").unwrap();
-    let created = object.converge(&written("x"), None).await.expect_some();
+    let created = object.converge(&user_config("x"), None).await.expect_some();
     assert_eq!(created.action, Action::Create);
-    let same = object.converge(&written("x"), Some(&created.state)).await.expect_some();
+    let same = object.converge(&user_config("x"), Some(&created.state)).await.expect_some();
     assert_eq!(same, Converged { action: Action::NoOp, state: created.state.clone() });
     object.destroy(&created.state).await.expect_none();
-    assert_eq!(object.converge(&written("fail"), None).await.expect_error("Failed to plan test_object"), None);
+    assert_eq!(object.converge(&user_config("fail"), None).await.expect_error("Failed to plan test_object"), None);
     let unfit = Value::object([("id", Value::string("mine"))]);
     assert_eq!(object.converge(&unfit, None).await.expect_error("is required"), None);
 
@@ -185,8 +187,8 @@ async fn converges_in_one_apply() {
         let state = response.new_state.decode(&fixtures::schema().implied_type()).unwrap();
         ReadResourceResponse { new_state: state.with_attribute("does", Value::string("drift")).into(), ..response }
     };
-    let host = host_of(Twisted { read_resource: drifting, ..Twisted::default() }).await;
-    let step = host.resource("test_object", "x").unwrap().converge(&written("x"), None).await;
+    let host = start_host(MutatingProvider { read_resource: drifting, ..MutatingProvider::default() }).await;
+    let step = host.resource("test_object", "x").unwrap().converge(&user_config("x"), None).await;
     let text = step.report.to_string();
     assert!(text.contains("would update it again") && text.contains("\"drift\""), "{text}");
     assert!(!text.contains(fixtures::CANARY), "{text}");
@@ -194,12 +196,12 @@ async fn converges_in_one_apply() {
 
     let gone: Change<ReadResourceResponse> =
         |response| ReadResourceResponse { new_state: Default::default(), ..response };
-    let host = host_of(Twisted { read_resource: gone, ..Twisted::default() }).await;
-    let step = host.resource("test_object", "x").unwrap().converge(&written("x"), None).await;
+    let host = start_host(MutatingProvider { read_resource: gone, ..MutatingProvider::default() }).await;
+    let step = host.resource("test_object", "x").unwrap().converge(&user_config("x"), None).await;
     assert!(step.expect_error("Resource not found after apply").is_some());
 }
 
 #[tokio::test]
 async fn stops_provider() {
-    host_of(Twisted::default()).await.stop().await.expect_ok();
+    start_host(MutatingProvider::default()).await.stop().await.expect_ok();
 }

@@ -2,7 +2,8 @@ use super::*;
 
 #[tokio::test]
 async fn validates_and_plans_create() {
-    let (step, asked) = with(Fake::default(), async |resource| resource.plan(&config("a"), None).await).await;
+    let (step, asked) =
+        with_host(FakeProvider::default(), async |resource| resource.plan(&config("a"), None).await).await;
     let plan = step.value.unwrap();
     assert_eq!((plan.action, plan.after), (Action::Create, thing("a", Value::unknown(Type::String))));
     assert_eq!(asked, [r#"validate "a""#, r#"plan nothing to "a""#]);
@@ -10,7 +11,7 @@ async fn validates_and_plans_create() {
 
 #[tokio::test]
 async fn detects_no_op_and_update() {
-    let (actions, _) = with(Fake::default(), async |resource| {
+    let (actions, _) = with_host(FakeProvider::default(), async |resource| {
         let mut actions = Vec::new();
         for name in ["a", "b"] {
             actions.push(resource.plan(&config(name), Some(&state("a", "1"))).await.value.unwrap().action);
@@ -24,7 +25,8 @@ async fn detects_no_op_and_update() {
 #[tokio::test]
 async fn replacement_is_planned_twice() {
     let (step, asked) =
-        with(replacing(), async |resource| resource.plan(&config("b"), Some(&state("a", "1"))).await).await;
+        with_host(replacing_provider(), async |resource| resource.plan(&config("b"), Some(&state("a", "1"))).await)
+            .await;
     let plan = step.value.unwrap();
     assert_eq!(plan.action, Action::Replace);
     assert_eq!(plan.after, thing("b", Value::unknown(Type::String)), "the new object's id is not the old one's");
@@ -35,15 +37,16 @@ async fn replacement_is_planned_twice() {
 #[tokio::test]
 async fn replaces_tainted_object() {
     let tainted = ResourceState { tainted: true, ..state("a", "1") };
-    let (step, asked) = with(Fake::default(), async |resource| resource.plan(&config("a"), Some(&tainted)).await).await;
+    let (step, asked) =
+        with_host(FakeProvider::default(), async |resource| resource.plan(&config("a"), Some(&tainted)).await).await;
     assert_eq!(step.value.unwrap().action, Action::Replace);
     assert_eq!(asked, [r#"validate "a""#, r#"plan nothing to "a""#]);
 }
 
 #[tokio::test]
 async fn invalid_plan_reports_violated_rule() {
-    type Broken = fn(PlanResourceChangeResponse) -> PlanResourceChangeResponse;
-    let cases: [(Broken, Rule); 6] = [
+    type ResponseMutator = fn(PlanResourceChangeResponse) -> PlanResourceChangeResponse;
+    let cases: [(ResponseMutator, Rule); 6] = [
         (
             |r| PlanResourceChangeResponse { planned_state: thing("z", Value::null(Type::String)).into(), ..r },
             Rule::PlanAttribute,
@@ -53,7 +56,7 @@ async fn invalid_plan_reports_violated_rule() {
         (|r| PlanResourceChangeResponse { deferred: Some(Deferred::Unknown), ..r }, Rule::Deferral),
         (
             |r| {
-                let planned = decoded(&r.planned_state).with_attribute("key", Value::string("s"));
+                let planned = decode_thing(&r.planned_state).with_attribute("key", Value::string("s"));
                 PlanResourceChangeResponse { planned_state: planned.into(), ..r }
             },
             Rule::WriteOnly,
@@ -64,10 +67,11 @@ async fn invalid_plan_reports_violated_rule() {
         ),
     ];
     for (broken, rule) in cases {
-        let fake = Fake { plan: Box::new(move |_, response| broken(response)), ..Fake::default() };
-        let (step, _) = with(fake, async |resource| resource.plan(&config("b"), Some(&state("a", "1"))).await).await;
+        let fake = FakeProvider { plan: Box::new(move |_, response| broken(response)), ..FakeProvider::default() };
+        let (step, _) =
+            with_host(fake, async |resource| resource.plan(&config("b"), Some(&state("a", "1"))).await).await;
         assert!(step.value.is_none(), "{rule:?}");
-        assert_eq!(rules_of(&step.report), [rule]);
+        assert_eq!(violated_rules(&step.report), [rule]);
         let error = step.report.diagnostics.errors().next().unwrap();
         assert!(error.detail.contains("fake_thing.x") && error.summary == rule.summary(), "{error:?}");
     }
@@ -76,15 +80,15 @@ async fn invalid_plan_reports_violated_rule() {
 /// A report shows the violation, its path and the exchanges, without secrets.
 #[tokio::test]
 async fn report_shows_violation_without_secrets() {
-    let fake = Fake {
+    let fake = FakeProvider {
         plan: Box::new(|_, response| PlanResourceChangeResponse {
             planned_state: thing("z", Value::null(Type::String)).with_attribute("pin", Value::string("1234")).into(),
             ..response
         }),
-        ..Fake::default()
+        ..FakeProvider::default()
     };
     let secret = config("a").with_attribute("pin", Value::string("1234"));
-    let (step, _) = with(fake, async |resource| resource.plan(&secret, None).await).await;
+    let (step, _) = with_host(fake, async |resource| resource.plan(&secret, None).await).await;
     assert_eq!(
         step.report.to_string(),
         r#"error: Provider produced invalid plan (at name)
@@ -104,7 +108,7 @@ PlanResourceChange fake_thing
 
 #[tokio::test]
 async fn assertions_panic_on_unexpected_outcome() {
-    let (plans, _) = with(replacing(), async |resource| {
+    let (plans, _) = with_host(replacing_provider(), async |resource| {
         [resource.plan(&config("b"), None).await, resource.plan(&config("b"), None).await]
     })
     .await;
@@ -116,7 +120,7 @@ async fn assertions_panic_on_unexpected_outcome() {
     assert!(!outcome(Step::expect_none) && !outcome(|step| drop(step.expect_error("wrong"))));
     assert!(!outcome(|step| drop(step.expect_violation(Rule::PlanAttribute))));
     let mut broken = plans[1].clone();
-    broken.report.broken("x", vec![Violation::new(Rule::PlanAttribute, Path::root(), "wrong")]);
+    broken.report.add_violations("x", vec![Violation::new(Rule::PlanAttribute, Path::root(), "wrong")]);
     let outcome = |expect: fn(Step<Option<Plan>>)| {
         let step = broken.clone();
         std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| expect(step))).is_ok()
@@ -129,23 +133,23 @@ async fn assertions_panic_on_unexpected_outcome() {
 
 #[tokio::test]
 async fn tolerates_legacy_type_system() {
-    let fake = Fake {
+    let fake = FakeProvider {
         plan: Box::new(|_, response| PlanResourceChangeResponse {
             planned_state: thing("z", Value::null(Type::String)).into(),
             legacy_type_system: true,
             ..response
         }),
-        ..Fake::default()
+        ..FakeProvider::default()
     };
-    let (step, _) = with(fake, async |resource| resource.plan(&config("a"), None).await).await;
+    let (step, _) = with_host(fake, async |resource| resource.plan(&config("a"), None).await).await;
     assert!(!step.report.failed() && step.value.is_some());
 }
 
 #[tokio::test]
 async fn destroy_plan_requires_capability() {
     for plan_destroy in [false, true] {
-        let fake = Fake { plan_destroy, ..Fake::default() };
-        let (step, asked) = with(fake, async |resource| resource.plan_destroy(&state("a", "1")).await).await;
+        let fake = FakeProvider { plan_destroy, ..FakeProvider::default() };
+        let (step, asked) = with_host(fake, async |resource| resource.plan_destroy(&state("a", "1")).await).await;
         assert_eq!(step.value.unwrap().action, Action::Delete);
         assert_eq!(asked.len(), usize::from(plan_destroy));
     }
@@ -153,25 +157,25 @@ async fn destroy_plan_requires_capability() {
 
 #[tokio::test]
 async fn missing_response_is_an_error() {
-    struct Dead;
+    struct UnresponsiveProvider;
     #[async_trait]
-    impl Provider for Dead {}
-    let diagnostics = Host::start(Arc::new(Dead), HostOptions::default()).await.err().unwrap();
+    impl Provider for UnresponsiveProvider {}
+    let diagnostics = Host::start(Arc::new(UnresponsiveProvider), HostOptions::default()).await.err().unwrap();
     assert!(diagnostics.errors().next().unwrap().detail.contains("does not implement GetProviderSchema"));
 }
 
 #[tokio::test]
 async fn observers_see_marked_values() {
     #[derive(Default)]
-    struct Seen(Mutex<Vec<String>>);
-    impl Observer for Seen {
+    struct RecordingObserver(Mutex<Vec<String>>);
+    impl Observer for RecordingObserver {
         fn answered(&self, exchange: &Exchange) {
             self.0.lock().unwrap().push(format!("{exchange:?}"));
         }
     }
-    let seen = Arc::new(Seen::default());
+    let seen = Arc::new(RecordingObserver::default());
     let options = HostOptions { observer: Arc::clone(&seen) as _, ..HostOptions::default() };
-    let host = Host::start(Arc::new(Fake::default()), options).await.unwrap();
+    let host = Host::start(Arc::new(FakeProvider::default()), options).await.unwrap();
     let resource = host.resource("fake_thing", "x").unwrap();
     let secret =
         config("a").with_attribute("pin", Value::string("hunter2")).with_attribute("key", Value::string("hunter3"));

@@ -2,20 +2,20 @@ use super::*;
 
 #[tokio::test]
 async fn validates_read_results() {
-    type Answer = fn() -> Value;
-    let cases: [(Answer, Option<&str>, Vec<Rule>); 4] = [
+    type StateFactory = fn() -> Value;
+    let cases: [(StateFactory, Option<&str>, Vec<Rule>); 4] = [
         (|| thing("drifted", Value::string("1")), Some("drifted"), vec![]),
         (|| Value::null(schema().implied_type()), None, vec![]),
         (|| thing("a", Value::unknown(Type::String)), Some("a"), vec![Rule::ReadResult]),
         (|| Value::string("x"), Some("a"), vec![Rule::Conformance]),
     ];
     for (answer, expected, broken) in cases {
-        let fake = Fake {
+        let fake = FakeProvider {
             read: Box::new(move |_, response| ReadResourceResponse { new_state: answer().into(), ..response }),
-            ..Fake::default()
+            ..FakeProvider::default()
         };
-        let (step, _) = with(fake, async |resource| resource.refresh(&state("a", "1")).await).await;
-        assert_eq!(rules_of(&step.report), broken);
+        let (step, _) = with_host(fake, async |resource| resource.refresh(&state("a", "1")).await).await;
+        assert_eq!(violated_rules(&step.report), broken);
         let name = step.value.as_ref().and_then(|found| found.value.attribute("name")?.as_str());
         assert_eq!(name, expected);
     }
@@ -31,27 +31,27 @@ async fn import_reads_object_immediately() {
         }],
         ..ImportResourceStateResponse::default()
     };
-    let fake = Fake { import: imported(thing("a", Value::string("7"))), ..Fake::default() };
-    let (step, asked) = with(fake, async |resource| resource.import("7").await).await;
+    let fake = FakeProvider { import: imported(thing("a", Value::string("7"))), ..FakeProvider::default() };
+    let (step, asked) = with_host(fake, async |resource| resource.import("7").await).await;
     assert_eq!(step.value.unwrap().value, thing("a", Value::string("7")));
     assert_eq!(asked, ["import 7", r#"read "a""#]);
 
-    let fake = Fake {
+    let fake = FakeProvider {
         import: imported(thing("a", Value::string("7"))),
         read: Box::new(|_, response| ReadResourceResponse { new_state: Default::default(), ..response }),
-        ..Fake::default()
+        ..FakeProvider::default()
     };
-    let (step, _) = with(fake, async |resource| resource.import("7").await).await;
+    let (step, _) = with_host(fake, async |resource| resource.import("7").await).await;
     assert_eq!(step.report.diagnostics.errors().next().unwrap().summary, "Cannot import non-existent remote object");
 
-    let (step, _) = with(Fake::default(), async |resource| resource.import("7").await).await;
-    assert_eq!(rules_of(&step.report), [Rule::Import], "nothing was found");
+    let (step, _) = with_host(FakeProvider::default(), async |resource| resource.import("7").await).await;
+    assert_eq!(violated_rules(&step.report), [Rule::Import], "nothing was found");
 }
 
 #[tokio::test]
 async fn round_trips_through_upgrade() {
     let original = ResourceState { tainted: true, ..state("a", "1") };
-    let ((stored, loaded), asked) = with(Fake::default(), async |resource| {
+    let ((stored, loaded), asked) = with_host(FakeProvider::default(), async |resource| {
         let stored = resource.store(&original).unwrap();
         let json = serde_json::to_string(&stored).unwrap();
         let read: StoredState = serde_json::from_str(&json).unwrap();
@@ -69,7 +69,7 @@ async fn round_trips_through_upgrade() {
 
 #[tokio::test]
 async fn rejects_other_types_and_newer_versions() {
-    let (errors, asked) = with(Fake::default(), async |resource| {
+    let (errors, asked) = with_host(FakeProvider::default(), async |resource| {
         let stored = resource.store(&state("a", "1")).unwrap();
         let newer = StoredState { schema_version: 3, ..stored.clone() };
         let other = StoredState { type_name: "fake_other".to_owned(), ..stored };
@@ -88,7 +88,7 @@ async fn rejects_other_types_and_newer_versions() {
 
 #[tokio::test]
 async fn checks_config_before_any_request() {
-    let (errors, _) = with(Fake::default(), async |resource| {
+    let (errors, _) = with_host(FakeProvider::default(), async |resource| {
         let written = Value::object([("id", Value::string("mine")), ("nmae", Value::string("a"))]);
         resource.config(&written).unwrap_err()
     })

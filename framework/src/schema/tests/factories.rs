@@ -7,10 +7,10 @@ use super::*;
 
 /// An attribute with everything that a factory may have set: name, flags, and its type as the wire has it, or how it is
 /// nested and what is in it.
-fn shown(attribute: &Attribute) -> String {
+fn format_attribute(attribute: &Attribute) -> String {
     let ty = match &attribute.ty {
         AttributeType::Plain(ty) => String::from_utf8(type_json::encode(ty)).unwrap(),
-        AttributeType::Nested(nested) => format!("{:?} of {}", nested.nesting, all(&nested.attributes)),
+        AttributeType::Nested(nested) => format!("{:?} of {}", nested.nesting, format_attributes(&nested.attributes)),
     };
     let bare = Attribute { ty: attribute.ty.clone(), ..Attribute::new(attribute.name.clone(), Type::Bool) };
     let flags = flags(attribute);
@@ -19,8 +19,8 @@ fn shown(attribute: &Attribute) -> String {
     format!("{} {flags} {ty}", attribute.name)
 }
 
-fn all(attributes: &[Attribute]) -> String {
-    format!("({})", attributes.iter().map(shown).collect::<Vec<_>>().join(", "))
+fn format_attributes(attributes: &[Attribute]) -> String {
+    format!("({})", attributes.iter().map(format_attribute).collect::<Vec<_>>().join(", "))
 }
 
 #[test]
@@ -43,16 +43,20 @@ fn attribute_factories_set_types() {
         (nested_map("a", inner()), r#"a o Map of (x r "string", y o "number")"#),
     ];
     for (definition, golden) in goldens {
-        assert_eq!(shown(&definition.build()), golden);
+        assert_eq!(format_attribute(&definition.build()), golden);
     }
 }
 
-fn shown_block(nested: &NestedBlock) -> String {
+fn format_block(nested: &NestedBlock) -> String {
     let NestedBlock { name, nesting, block, min_items, max_items } = nested;
     let content = Block { attributes: Vec::new(), blocks: Vec::new(), ..block.clone() };
     assert_eq!(content, Block::default(), "nothing else is set");
-    let inner: Vec<String> = block.blocks.iter().map(shown_block).collect();
-    format!("{name} {nesting:?} {min_items}..{max_items} {}[{}]", all(&block.attributes), inner.join(", "))
+    let inner: Vec<String> = block.blocks.iter().map(format_block).collect();
+    format!(
+        "{name} {nesting:?} {min_items}..{max_items} {}[{}]",
+        format_attributes(&block.attributes),
+        inner.join(", ")
+    )
 }
 
 #[test]
@@ -68,7 +72,7 @@ fn block_factories_set_nesting() {
         (list_block("b", []).block(set_block("c", inner())), r#"b List 0..0 ()[c Set 0..0 (x r "string")[]]"#),
     ];
     for (definition, golden) in goldens {
-        assert_eq!(shown_block(&definition.build()), golden);
+        assert_eq!(format_block(&definition.build()), golden);
     }
 }
 

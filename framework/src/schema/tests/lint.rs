@@ -22,7 +22,7 @@ fn signature(summary: &str, description: &str, of_parameter: &str) -> FunctionSi
     }
 }
 
-fn described() -> ProviderSchema {
+fn documented_schema() -> ProviderSchema {
     let thing = || resource([string("name").required().describe("Its name.")]).describe("A thing.").version(1).build();
     let all = || [("demo_thing".into(), thing())].into();
     ProviderSchema {
@@ -39,15 +39,15 @@ fn described() -> ProviderSchema {
     }
 }
 
-fn told(schema: &ProviderSchema) -> Vec<String> {
+fn lint_messages(schema: &ProviderSchema) -> Vec<String> {
     lint("demo", schema).iter().map(ToString::to_string).collect()
 }
 
 #[test]
 fn documented_schema_has_no_findings() {
-    assert_eq!(told(&described()), Vec::<String>::new());
+    assert_eq!(lint_messages(&documented_schema()), Vec::<String>::new());
     // A provider without settings has nothing to describe.
-    assert_eq!(told(&ProviderSchema::default()), Vec::<String>::new());
+    assert_eq!(lint_messages(&ProviderSchema::default()), Vec::<String>::new());
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn reports_missing_descriptions_with_paths() {
         format!("function shout, text: {none}"),
         format!("function shout, rest: {none}"),
     ];
-    assert_eq!(told(&schema), expected);
+    assert_eq!(lint_messages(&schema), expected);
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn covers_every_component_kind() {
         ..ProviderSchema::default()
     };
     let kinds = ["resource", "data source", "ephemeral resource", "list resource", "state store", "action"];
-    assert_eq!(told(&schema), kinds.map(|kind| format!("{kind} demo_thing: missing description")));
+    assert_eq!(lint_messages(&schema), kinds.map(|kind| format!("{kind} demo_thing: missing description")));
 }
 
 #[test]
@@ -120,5 +120,8 @@ fn checks_names_and_versions() {
         ..ProviderSchema::default()
     };
     let text = "the name has leading, trailing or consecutive underscores";
-    assert_eq!(told(&untidy), [format!("data source demo__thing: {text}"), format!("function shout_: {text}")]);
+    assert_eq!(
+        lint_messages(&untidy),
+        [format!("data source demo__thing: {text}"), format!("function shout_: {text}")]
+    );
 }

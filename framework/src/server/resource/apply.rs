@@ -4,13 +4,13 @@ use denobridge_core::cty::{PathStep, Value};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
-use super::{Registered, Server, decode, decode_private, identity, settled};
+use super::{ResourceEntry, Server, decode, decode_private, finalize_state, identity};
 use crate::context::Context;
 use crate::erased::{Create, Delete, Outcome, Update};
 use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
-use crate::plan::parts::map_parts;
+use crate::plan::traversal::map_parts;
 use crate::plan::with_requested_spelling;
 use crate::private::{PrivateData, UNFINISHED_KEY};
 use crate::server::timeouts;
@@ -25,7 +25,7 @@ pub(in crate::server) async fn apply(
     // The planned identity of a new object may be unknown, so it cannot be returned.
     let exists = !prior.is_null();
     let identity = request.planned_identity.clone().filter(|_| exists);
-    match applied(server, call, request).await {
+    match try_apply(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => ApplyResourceChangeResponse {
             new_state: prior,
@@ -41,7 +41,7 @@ pub(in crate::server) async fn apply(
 struct Change<'r> {
     server: &'r Server,
     call: &'r Call,
-    entry: &'r Registered,
+    entry: &'r ResourceEntry,
     operation: HandlerLabel<'r>,
     prior: Value,
     private: PrivateData,
@@ -50,7 +50,7 @@ struct Change<'r> {
     secrets: Secrets,
 }
 
-async fn applied(
+async fn try_apply(
     server: &Server,
     call: &Call,
     request: ApplyResourceChangeRequest,
@@ -61,8 +61,8 @@ async fn applied(
     let planned = decode(entry, &request.planned_state, "planned state", type_name)?;
     let config = decode(entry, &request.config, "configuration", type_name)?;
     let private = decode_private(&request.planned_private, type_name)?;
-    let identity = identity::given(entry, request.planned_identity.as_ref(), type_name)?;
-    server.ready(type_name, entry.capability.as_ref())?;
+    let identity = identity::decode_optional(entry, request.planned_identity.as_ref(), type_name)?;
+    server.ensure_configured(type_name, entry.capability.as_ref())?;
     let meta = server.meta(&request.provider_meta)?;
     let context = |call| {
         let context = server.context(call, type_name).with_meta(meta.clone()).with_identity(identity.clone());
@@ -79,12 +79,12 @@ async fn applied(
     };
     let operation = HandlerLabel { verb, component: type_name };
     let instance = Instance::of(type_name, identity.as_ref(), &prior);
-    let _turn = server.0.turns.take(instance.as_ref()).await;
-    server.0.lifecycle.change(call, type_name, instance.as_ref(), name, phase, None);
+    let _turn = server.0.turns.acquire(instance.as_ref()).await;
+    server.0.lifecycle.transition(call, type_name, instance.as_ref(), name, phase, None);
     let mut change = Change { server, call, entry, operation, prior, private, identity: identity.clone(), secrets };
     let response = match phase {
         Phase::Deleting => change.delete(&context).await,
-        _ => change.make(phase, config, planned, &context).await,
+        _ => change.create_or_update(phase, config, planned, &context).await,
     };
     let done = if phase == Phase::Deleting { Phase::Deleted } else { Phase::Created };
     // A new object has no key until now.
@@ -94,7 +94,7 @@ async fn applied(
             response.new_identity.as_ref().and_then(|identity| identity.decode(&entry.identity.as_ref()?.ty).ok());
         Instance::of(type_name, identity.as_ref(), &state)
     });
-    server.0.lifecycle.end(call, type_name, instance.as_ref(), name, done, &response.diagnostics);
+    server.0.lifecycle.finish(call, type_name, instance.as_ref(), name, done, &response.diagnostics);
     Ok(response)
 }
 
@@ -115,7 +115,7 @@ impl Change<'_> {
         let request = Delete { prior: self.prior.clone(), private: &kept };
         let handler = |call| async { self.entry.resource.delete(&context(call), request).await };
         let limit = timeouts::limit(&self.entry.rules.fields, &self.prior, "delete");
-        let deleted = self.server.run_within(limit, self.call, self.operation, &self.secrets, handler).await;
+        let deleted = self.server.run_with_timeout(limit, self.call, self.operation, &self.secrets, handler).await;
         let diagnostics = deleted.unwrap_or_else(Into::into);
         let diagnostics = self.server.finalize(self.operation, &self.secrets, diagnostics);
         if diagnostics.has_errors() {
@@ -134,7 +134,7 @@ impl Change<'_> {
         }
     }
 
-    async fn make(
+    async fn create_or_update(
         &mut self,
         phase: Phase,
         config: Value,
@@ -147,13 +147,13 @@ impl Change<'_> {
         let outcome = if phase == Phase::Creating {
             let request = Create { config, planned: planned.clone(), private };
             let handler = |call| async { resource.create(&context(call), request).await };
-            self.server.run_within(limit, self.call, self.operation, &self.secrets, handler).await
+            self.server.run_with_timeout(limit, self.call, self.operation, &self.secrets, handler).await
         } else if rules.changes_only_timeouts(&prior, &planned) && !private.contains(UNFINISHED_KEY) {
             Ok(Outcome::of(planned.clone()))
         } else {
             let request = Update { config, prior, planned: planned.clone(), private };
             let handler = |call| async { resource.update(&context(call), request).await };
-            self.server.run_within(limit, self.call, self.operation, &self.secrets, handler).await
+            self.server.run_with_timeout(limit, self.call, self.operation, &self.secrets, handler).await
         };
         let Outcome { state, mut diagnostics } = outcome.unwrap_or_else(Outcome::failed);
         if !diagnostics.has_errors() {
@@ -171,11 +171,12 @@ impl Change<'_> {
                 let rules = identity::Rules { before: before.as_ref(), planned: false };
                 let context = context(self.call.clone());
                 let identity =
-                    identity::of_state(self.entry, self.operation, &context, &state, rules, &mut diagnostics).await;
+                    identity::derive_checked(self.entry, self.operation, &context, &state, rules, &mut diagnostics)
+                        .await;
                 // A stored identity cannot change, so that of a partly created object must be complete.
                 let identity = identity.filter(|it| !diagnostics.has_errors() || !it.children().any(Value::is_null));
                 new_identity = identity.map(DynamicValue::from).or(new_identity);
-                settled(self.entry, self.operation, &state, &mut diagnostics)
+                finalize_state(self.entry, self.operation, &state, &mut diagnostics)
             }
             None => {
                 if !diagnostics.has_errors() {

@@ -3,7 +3,7 @@
 use denobridge_core::provider::{GenerateResourceConfigRequest, GenerateResourceConfigResponse};
 use denobridge_core::{Call, Diagnostics};
 
-use super::{Server, decode, settled};
+use super::{Server, decode, finalize_state};
 use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
@@ -12,13 +12,13 @@ pub(in crate::server) async fn generate(
     call: &Call,
     request: GenerateResourceConfigRequest,
 ) -> GenerateResourceConfigResponse {
-    match generated(server, call, request).await {
+    match try_generate(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => GenerateResourceConfigResponse { diagnostics, ..Default::default() },
     }
 }
 
-async fn generated(
+async fn try_generate(
     server: &Server,
     call: &Call,
     request: GenerateResourceConfigRequest,
@@ -33,7 +33,7 @@ async fn generated(
     let outcome = server.run(call, operation, &secrets, handler).await;
     let outcome = outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
     let mut diagnostics = outcome.diagnostics;
-    let config = outcome.state.map(|config| settled(entry, operation, &config, &mut diagnostics));
+    let config = outcome.state.map(|config| finalize_state(entry, operation, &config, &mut diagnostics));
     if config.is_none() && !diagnostics.has_errors() {
         diagnostics.push(operation.error("The provider returned neither a configuration nor an error."));
     }

@@ -5,16 +5,16 @@ use denobridge_core::planning::rules;
 use denobridge_core::provider::{UpgradeResourceIdentityRequest, UpgradeResourceIdentityResponse};
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
-use super::{Registered, Server};
+use super::{ResourceEntry, Server};
 use crate::context::Context;
 use crate::erased::UpgradeIdentity;
-use crate::guard::{HandlerLabel, guarded};
+use crate::guard::{HandlerLabel, run_guarded};
 use crate::mask::Secrets;
 use crate::server::catalog::Identity;
 
 /// Decodes the request's identity, if it is declared and set.
-pub(super) fn given(
-    entry: &Registered,
+pub(super) fn decode_optional(
+    entry: &ResourceEntry,
     identity: Option<&DynamicValue>,
     type_name: &str,
 ) -> Result<Option<Value>, Diagnostic> {
@@ -33,8 +33,8 @@ pub(super) struct Rules<'r> {
 }
 
 /// Derives and validates the identity of a state. An invalid identity is reported and omitted.
-pub(super) async fn of_state(
-    entry: &Registered,
+pub(super) async fn derive_checked(
+    entry: &ResourceEntry,
     operation: HandlerLabel<'_>,
     context: &Context,
     state: &Value,
@@ -45,7 +45,7 @@ pub(super) async fn of_state(
     if state.is_null() {
         return None;
     }
-    let told = guarded(operation, async { entry.resource.identity(context, state) }).await;
+    let told = run_guarded(operation, async { entry.resource.identity(context, state) }).await;
     let identity = match told {
         Ok(Some(identity)) => identity,
         Ok(None) => from_state(schema, state),
@@ -87,7 +87,7 @@ pub(in crate::server) async fn upgrade(
 ) -> UpgradeResourceIdentityResponse {
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "upgrade the identity of", component: type_name };
-    match upgraded(server, call, operation, &request).await {
+    match try_upgrade(server, call, operation, &request).await {
         Ok(identity) => UpgradeResourceIdentityResponse { upgraded_identity: identity.into(), ..Default::default() },
         Err(diagnostics) => UpgradeResourceIdentityResponse {
             diagnostics: server.finalize(operation, &Secrets::default(), diagnostics),
@@ -96,7 +96,7 @@ pub(in crate::server) async fn upgrade(
     }
 }
 
-async fn upgraded(
+async fn try_upgrade(
     server: &Server,
     call: &Call,
     operation: HandlerLabel<'_>,
@@ -112,7 +112,7 @@ async fn upgraded(
     let current = schema.schema.version;
     let identity = match request.version.cmp(&current) {
         std::cmp::Ordering::Equal => {
-            json::from_json(&super::fitted(stored, &schema.ty), &schema.ty).map_err(|error| {
+            json::from_json(&super::conform_json(stored, &schema.ty), &schema.ty).map_err(|error| {
                 Diagnostic::error(
                     format!("Failed to read the stored identity of {type_name}"),
                     format!("The value does not match the schema: {error}."),

@@ -4,7 +4,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::{ImportResourceStateRequest, ImportResourceStateResponse, ImportedResource};
 use denobridge_core::{Call, Diagnostic, Diagnostics};
 
-use super::{Server, identity, settled};
+use super::{Server, finalize_state, identity};
 use crate::erased::{Import, ImportIdentity, ImportTarget};
 use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
@@ -15,13 +15,13 @@ pub(in crate::server) async fn import(
     call: &Call,
     request: ImportResourceStateRequest,
 ) -> ImportResourceStateResponse {
-    match imported(server, call, request).await {
+    match try_import(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => ImportResourceStateResponse { diagnostics, ..Default::default() },
     }
 }
 
-async fn imported(
+async fn try_import(
     server: &Server,
     call: &Call,
     request: ImportResourceStateRequest,
@@ -33,14 +33,14 @@ async fn imported(
         let detail = format!("Resource type {type_name} has no identity schema. Import by ID instead.");
         return Err(Diagnostic::error("Import by identity is not supported", detail).into());
     }
-    let given = identity::given(entry, request.identity.as_ref(), type_name)?;
+    let given = identity::decode_optional(entry, request.identity.as_ref(), type_name)?;
     let operation = HandlerLabel { verb: "import", component: type_name };
     let context = |call| {
         let context = server.context(call, type_name).with_capabilities(client).with_identity(given.clone());
         context.with_capability(entry.capability.clone())
     };
     let finalize = |panic: Diagnostic| server.finalize(operation, &Secrets::default(), panic.into());
-    let mut deferred = server.deferred(client);
+    let mut deferred = server.deferral(client);
     if deferred.is_none() && client.deferral_allowed {
         let defer = |call| async { entry.resource.defer(&context(call), None).await };
         deferred = server.run(call, operation, &Secrets::default(), defer).await.map_err(finalize)?;
@@ -54,11 +54,14 @@ async fn imported(
         };
         return Ok(ImportResourceStateResponse { imported_resources: vec![unknown], deferred, ..Default::default() });
     }
-    server.ready(type_name, entry.capability.as_ref())?;
+    server.ensure_configured(type_name, entry.capability.as_ref())?;
     let mut private = PrivateData::default();
     let outcome = match &given {
         Some(identity) if by_identity => {
-            let request = ImportIdentity { identity: required(entry, identity, type_name)?, private: &mut private };
+            let request = ImportIdentity {
+                identity: check_required_attributes(entry, identity, type_name)?,
+                private: &mut private,
+            };
             let handler = |call| async { entry.resource.import_by_identity(&context(call), request).await };
             server.run(call, operation, &Secrets::default(), handler).await
         }
@@ -82,11 +85,11 @@ async fn imported(
             // After an import by ID, the identity may be incomplete until the following read.
             let mut found = Diagnostics::new();
             let rules = identity::Rules { before: None, planned: false };
-            let identity = identity::of_state(entry, operation, &asked, &state, rules, &mut found).await;
+            let identity = identity::derive_checked(entry, operation, &asked, &state, rules, &mut found).await;
             let complete = identity.filter(|identity| !by_identity || !identity.children().any(Value::is_null));
             vec![ImportedResource {
                 type_name: request.type_name.clone(),
-                state: settled(entry, operation, &state, &mut diagnostics),
+                state: finalize_state(entry, operation, &state, &mut diagnostics),
                 private: private.encode(),
                 identity: complete.or(given.filter(|_| by_identity)).map(Into::into),
             }]
@@ -101,7 +104,11 @@ async fn imported(
 }
 
 /// Checks that the identity has all attributes that are required for import.
-fn required(entry: &super::Registered, identity: &Value, type_name: &str) -> Result<Value, Diagnostics> {
+fn check_required_attributes(
+    entry: &super::ResourceEntry,
+    identity: &Value,
+    type_name: &str,
+) -> Result<Value, Diagnostics> {
     let attributes = entry.identity.iter().flat_map(|identity| &identity.schema.attributes);
     let missing: Diagnostics = attributes
         .filter(|attribute| attribute.required_for_import)

@@ -15,7 +15,7 @@ use denobridge_core::planning::{mark_sensitive, unknown_paths, unknowns_as_null,
 use denobridge_core::provider::{ValidateResourceConfigRequest, ValidateResourceConfigResponse};
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
-use super::{Registered, Server};
+use super::{ResourceEntry, Server};
 use crate::context::Context;
 use crate::guard::HandlerLabel;
 use crate::private::PrivateData;
@@ -24,10 +24,10 @@ pub(super) use apply::apply;
 pub(super) use generate::generate;
 pub(super) use identity::upgrade as upgrade_identity;
 pub(super) use import::import;
-pub(super) use move_state::take_over;
+pub(super) use move_state::move_state;
 pub(super) use plan::plan;
 pub(super) use read::read;
-pub(crate) use upgrade::fitted;
+pub(crate) use upgrade::conform_json;
 pub(super) use upgrade::upgrade;
 
 pub(super) async fn validate(
@@ -49,17 +49,17 @@ pub(super) async fn validate(
 async fn validate_config(
     server: &Server,
     call: &Call,
-    entry: &Registered,
+    entry: &ResourceEntry,
     type_name: &str,
     config: &Value,
     context: impl FnOnce(Call) -> Context,
 ) -> Diagnostics {
     let context = |call| context(call).with_capability(entry.capability.clone());
     let validate = |call| async { entry.resource.validate(&context(call), config).await };
-    server.checked(call, type_name, (&entry.schema.block, &entry.rules.fields), config, validate).await
+    server.validate_config(call, type_name, (&entry.schema.block, &entry.rules.fields), config, validate).await
 }
 
-fn decode(entry: &Registered, value: &DynamicValue, what: &str, type_name: &str) -> Result<Value, Diagnostic> {
+fn decode(entry: &ResourceEntry, value: &DynamicValue, what: &str, type_name: &str) -> Result<Value, Diagnostic> {
     super::decode(value, &entry.ty, what, type_name)
 }
 
@@ -70,9 +70,9 @@ pub(super) fn decode_private(bytes: &Bytes, type_name: &str) -> Result<PrivateDa
 }
 
 /// Prepares a state for a response. Each unknown value becomes null, so that the rest of the object is still stored,
-/// and an error unless the operation has failed already. Also applies [`protected`].
-fn settled(
-    entry: &Registered,
+/// and an error unless the operation has failed already. Also applies [`protect_secrets`].
+fn finalize_state(
+    entry: &ResourceEntry,
     operation: HandlerLabel<'_>,
     state: &Value,
     diagnostics: &mut Diagnostics,
@@ -84,11 +84,11 @@ fn settled(
         );
         diagnostics.push(operation.error(text).at(path));
     }
-    protected(entry, &unknowns_as_null(state))
+    protect_secrets(entry, &unknowns_as_null(state))
 }
 
 /// Clears write-only attributes and marks sensitive ones.
-fn protected(entry: &Registered, state: &Value) -> DynamicValue {
+fn protect_secrets(entry: &ResourceEntry, state: &Value) -> DynamicValue {
     let block = &entry.schema.block;
     mark_sensitive(block, &write_only_nulled(block, state)).into()
 }

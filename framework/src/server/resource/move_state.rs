@@ -4,24 +4,24 @@ use denobridge_core::provider::{MoveResourceStateRequest, MoveResourceStateRespo
 use denobridge_core::{Call, Diagnostic, Diagnostics};
 
 use super::upgrade::parse_json;
-use super::{Server, identity, settled};
+use super::{Server, finalize_state, identity};
 use crate::erased::Move;
 use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 use crate::private::PrivateData;
 
-pub(in crate::server) async fn take_over(
+pub(in crate::server) async fn move_state(
     server: &Server,
     call: &Call,
     request: MoveResourceStateRequest,
 ) -> MoveResourceStateResponse {
-    match moved(server, call, request).await {
+    match try_move(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => MoveResourceStateResponse { diagnostics, ..Default::default() },
     }
 }
 
-async fn moved(
+async fn try_move(
     server: &Server,
     call: &Call,
     request: MoveResourceStateRequest,
@@ -30,7 +30,7 @@ async fn moved(
     let entry = server.resource(type_name)?;
     let (source, address) = (&request.source_type_name, &request.source_provider_address);
     let version = request.source_schema_version;
-    if !entry.move_sources.iter().any(|wanted| wanted.fits(source, address, version)) {
+    if !entry.move_sources.iter().any(|wanted| wanted.matches(source, address, version)) {
         let detail = format!(
             "Resource type {type_name} does not support moves from {source} (schema version {version}, provider \
              {address})."
@@ -67,10 +67,11 @@ async fn moved(
         _ if diagnostics.has_errors() => {}
         Some(state) => {
             secrets.add(&entry.schema.block, &state);
-            target_state = settled(entry, operation, &state, &mut diagnostics);
+            target_state = finalize_state(entry, operation, &state, &mut diagnostics);
             let rules = identity::Rules { before: None, planned: false };
             target_identity =
-                identity::of_state(entry, operation, &context(call.clone()), &state, rules, &mut diagnostics).await;
+                identity::derive_checked(entry, operation, &context(call.clone()), &state, rules, &mut diagnostics)
+                    .await;
         }
         None => diagnostics.push(operation.error("The provider returned neither an object nor an error.")),
     }

@@ -4,7 +4,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
-use super::{Server, decode, decode_private, identity, protected, validate_config};
+use super::{Server, decode, decode_private, identity, protect_secrets, validate_config};
 use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
@@ -16,13 +16,13 @@ pub(in crate::server) async fn plan(
     call: &Call,
     request: PlanResourceChangeRequest,
 ) -> PlanResourceChangeResponse {
-    match planned(server, call, request).await {
+    match try_plan(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => PlanResourceChangeResponse { diagnostics, ..Default::default() },
     }
 }
 
-async fn planned(
+async fn try_plan(
     server: &Server,
     call: &Call,
     request: PlanResourceChangeRequest,
@@ -35,7 +35,7 @@ async fn planned(
         proposed: decode(entry, &request.proposed_new_state, "proposed new state", type_name)?,
         private: decode_private(&request.prior_private, type_name)?,
     };
-    let known = identity::given(entry, request.prior_identity.as_ref(), type_name)?;
+    let known = identity::decode_optional(entry, request.prior_identity.as_ref(), type_name)?;
     let meta = server.meta(&request.provider_meta)?;
     let context = |call| {
         let context = server.context(call, type_name).with_capabilities(client).with_meta(meta.clone());
@@ -57,14 +57,14 @@ async fn planned(
     let mut secrets = Secrets::of(block, &input.config);
     secrets.add(block, &input.prior);
     let finalize = |panic: denobridge_core::Diagnostic| server.finalize(operation, &secrets, panic.into());
-    let mut deferred = server.deferred(client);
+    let mut deferred = server.deferral(client);
     if deferred.is_none() && client.deferral_allowed {
         let config = &input.config;
         let defer = |call| async { entry.resource.defer(&context(call), Some(config)).await };
         deferred = server.run(call, operation, &secrets, defer).await.map_err(finalize)?;
     }
     if deferred.is_none() {
-        server.ready(type_name, entry.capability.as_ref())?;
+        server.ensure_configured(type_name, entry.capability.as_ref())?;
     }
     let prior = input.prior.clone();
     let (edit, more) = server
@@ -91,21 +91,21 @@ async fn planned(
     let planned_identity = match (kind, &known) {
         (PlanKind::Create, _) => {
             // Omit a partially unknown identity, as the Go framework does, because OpenTofu cannot store it.
-            let told = identity::of_state(entry, operation, &asked, &planned, rules, &mut diagnostics).await;
+            let told = identity::derive_checked(entry, operation, &asked, &planned, rules, &mut diagnostics).await;
             told.filter(Value::is_wholly_known).map(Into::into)
         }
         (_, Some(_)) => request.prior_identity.clone(),
         (PlanKind::Delete, None) => None,
         (PlanKind::Update, None) => {
-            identity::of_state(entry, operation, &asked, &prior, rules, &mut diagnostics).await.map(Into::into)
+            identity::derive_checked(entry, operation, &asked, &prior, rules, &mut diagnostics).await.map(Into::into)
         }
     };
     if changes && deferred.is_none() {
         let instance = Instance::of(type_name, known.as_ref(), &prior);
-        server.0.lifecycle.change(call, type_name, instance.as_ref(), "planning", Phase::Planned, None);
+        server.0.lifecycle.transition(call, type_name, instance.as_ref(), "planning", Phase::Planned, None);
     }
     Ok(PlanResourceChangeResponse {
-        planned_state: if planned.is_null() { DynamicValue::from(planned) } else { protected(entry, &planned) },
+        planned_state: if planned.is_null() { DynamicValue::from(planned) } else { protect_secrets(entry, &planned) },
         requires_replace,
         planned_private: private.encode(),
         diagnostics,

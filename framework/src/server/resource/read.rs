@@ -4,7 +4,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::{ReadResourceRequest, ReadResourceResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
-use super::{Server, decode, decode_private, identity, settled};
+use super::{Server, decode, decode_private, finalize_state, identity};
 use crate::erased::Read;
 use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
@@ -20,7 +20,7 @@ pub(in crate::server) async fn read(
     // Always return the private state and identity, because the host erases them otherwise.
     let (current, private, identity) =
         (request.current_state.clone(), request.private.clone(), request.current_identity.clone());
-    match found(server, call, request).await {
+    match try_read(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => ReadResourceResponse {
             new_state: current,
@@ -32,7 +32,7 @@ pub(in crate::server) async fn read(
     }
 }
 
-async fn found(
+async fn try_read(
     server: &Server,
     call: &Call,
     request: ReadResourceRequest,
@@ -41,7 +41,7 @@ async fn found(
     let entry = server.resource(type_name)?;
     let current = decode(entry, &request.current_state, "state", type_name)?;
     let mut private = decode_private(&request.private, type_name)?;
-    let known = identity::given(entry, request.current_identity.as_ref(), type_name)?;
+    let known = identity::decode_optional(entry, request.current_identity.as_ref(), type_name)?;
     let unchanged = |deferred| ReadResourceResponse {
         new_state: current.clone().into(),
         private: request.private.clone(),
@@ -52,10 +52,10 @@ async fn found(
     if current.is_null() {
         return Ok(unchanged(None));
     }
-    if let Some(deferred) = server.deferred(client) {
+    if let Some(deferred) = server.deferral(client) {
         return Ok(unchanged(Some(deferred)));
     }
-    server.ready(type_name, entry.capability.as_ref())?;
+    server.ensure_configured(type_name, entry.capability.as_ref())?;
     let meta = server.meta(&request.provider_meta)?;
     let operation = HandlerLabel { verb: "read", component: type_name };
     let mut secrets = Secrets::of(&entry.schema.block, &current);
@@ -64,7 +64,7 @@ async fn found(
         context.with_identity(known.clone()).with_capability(entry.capability.clone())
     };
     let instance = Instance::of(type_name, known.as_ref(), &current);
-    let _turn = server.0.turns.take(instance.as_ref()).await;
+    let _turn = server.0.turns.acquire(instance.as_ref()).await;
     if client.deferral_allowed {
         let defer = |call| async { entry.resource.defer(&context(call), Some(&current)).await };
         let deferred = server.run(call, operation, &secrets, defer).await;
@@ -77,12 +77,18 @@ async fn found(
         let read = Read { state: current.clone(), private: &mut private };
         let handler = |call| async { entry.resource.read(&context(call), read).await };
         server
-            .run_within(timeouts::limit(&entry.rules.fields, &current, "read"), call, operation, &secrets, handler)
+            .run_with_timeout(
+                timeouts::limit(&entry.rules.fields, &current, "read"),
+                call,
+                operation,
+                &secrets,
+                handler,
+            )
             .await
     };
     let outcome = outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()));
     if let Err(diagnostics) = &outcome {
-        server.0.lifecycle.end(call, type_name, instance.as_ref(), "read", Phase::Created, diagnostics);
+        server.0.lifecycle.finish(call, type_name, instance.as_ref(), "read", Phase::Created, diagnostics);
     }
     let outcome = outcome?;
     let mut diagnostics = outcome.diagnostics;
@@ -93,9 +99,9 @@ async fn found(
             let state = with_requested_spelling(&entry.rules.fields, &state, &current);
             let rules = identity::Rules { before: known.as_ref(), planned: false };
             let context = context(call.clone());
-            let found = identity::of_state(entry, operation, &context, &state, rules, &mut diagnostics).await;
+            let found = identity::derive_checked(entry, operation, &context, &state, rules, &mut diagnostics).await;
             new_identity = found.map(DynamicValue::from).or(new_identity);
-            settled(entry, operation, &state, &mut diagnostics)
+            finalize_state(entry, operation, &state, &mut diagnostics)
         }
         // A failed read does not mean that the object was deleted.
         None if diagnostics.has_errors() => DynamicValue::from(current),
@@ -105,6 +111,6 @@ async fn found(
         }
     };
     let diagnostics = server.finalize(operation, &secrets, diagnostics);
-    server.0.lifecycle.end(call, type_name, instance.as_ref(), "read", phase, &diagnostics);
+    server.0.lifecycle.finish(call, type_name, instance.as_ref(), "read", phase, &diagnostics);
     Ok(ReadResourceResponse { new_state, private: private.encode(), diagnostics, deferred: None, new_identity })
 }

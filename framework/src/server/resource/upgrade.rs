@@ -5,7 +5,7 @@ use denobridge_core::provider::{RawState, UpgradeResourceStateRequest, UpgradeRe
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 use serde_json::Value as Json;
 
-use super::{Registered, Server, settled};
+use super::{ResourceEntry, Server, finalize_state};
 use crate::erased::{Outcome, Upgrade, UpgradeStep};
 use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
@@ -15,13 +15,13 @@ pub(in crate::server) async fn upgrade(
     call: &Call,
     request: UpgradeResourceStateRequest,
 ) -> UpgradeResourceStateResponse {
-    match upgraded(server, call, request).await {
+    match try_upgrade(server, call, request).await {
         Ok(response) => response,
         Err(diagnostics) => UpgradeResourceStateResponse { diagnostics, ..Default::default() },
     }
 }
 
-async fn upgraded(
+async fn try_upgrade(
     server: &Server,
     call: &Call,
     request: UpgradeResourceStateRequest,
@@ -33,10 +33,12 @@ async fn upgraded(
     let current = entry.schema.version;
     let mut secrets = Secrets::default();
     secrets.add_stored(&entry.schema.block, &stored);
-    let needs_repair =
-        || entry.resource.tolerates_invalid_state() && same_version(entry, stored.clone(), type_name).state.is_none();
+    let needs_repair = || {
+        entry.resource.tolerates_invalid_state()
+            && read_current_version(entry, stored.clone(), type_name).state.is_none()
+    };
     let outcome = match request.version.cmp(&current) {
-        std::cmp::Ordering::Equal if !needs_repair() => same_version(entry, stored, type_name),
+        std::cmp::Ordering::Equal if !needs_repair() => read_current_version(entry, stored, type_name),
         std::cmp::Ordering::Greater => Outcome::failed(Diagnostic::error(
             "State was written by a newer provider version",
             format!(
@@ -48,8 +50,8 @@ async fn upgraded(
         std::cmp::Ordering::Less | std::cmp::Ordering::Equal => {
             let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
             let handler = |call| async {
-                match entry.upgrades.path(request.version, current).filter(|steps| !steps.is_empty()) {
-                    Some(steps) => through(entry, steps, stored, type_name),
+                match entry.upgrades.steps_between(request.version, current).filter(|steps| !steps.is_empty()) {
+                    Some(steps) => apply_steps(entry, steps, stored, type_name),
                     None => {
                         let upgrade = Upgrade { version: request.version, state: stored };
                         entry.resource.upgrade(&context(call), upgrade).await
@@ -64,7 +66,7 @@ async fn upgraded(
     let upgraded_state = match outcome.state {
         Some(state) => {
             secrets.add(&entry.schema.block, &state);
-            settled(entry, operation, &state, &mut diagnostics)
+            finalize_state(entry, operation, &state, &mut diagnostics)
         }
         None if diagnostics.has_errors() => DynamicValue::Absent,
         None => return Err(operation.error("The provider returned neither a state nor an error.").into()),
@@ -73,9 +75,9 @@ async fn upgraded(
 }
 
 /// Applies all upgrade steps.
-fn through(entry: &Registered, steps: Vec<UpgradeStep>, stored: Json, type_name: &str) -> Outcome {
+fn apply_steps(entry: &ResourceEntry, steps: Vec<UpgradeStep>, stored: Json, type_name: &str) -> Outcome {
     match steps.into_iter().try_fold(stored, |state, step| step(state)) {
-        Ok(state) => same_version(entry, state, type_name),
+        Ok(state) => read_current_version(entry, state, type_name),
         Err(diagnostics) => Outcome::failed(diagnostics),
     }
 }
@@ -99,8 +101,8 @@ pub(super) fn parse_json(raw: &RawState, what: &str) -> Result<Json, Diagnostic>
 
 /// Reads state at the current version. Another release or provider may have written different attributes, so missing
 /// attributes become null and undeclared ones are dropped.
-fn same_version(entry: &Registered, stored: Json, type_name: &str) -> Outcome {
-    match json::from_json(&fitted(stored, &entry.ty), &entry.ty) {
+fn read_current_version(entry: &ResourceEntry, stored: Json, type_name: &str) -> Outcome {
+    match json::from_json(&conform_json(stored, &entry.ty), &entry.ty) {
         Ok(state) => Outcome::of(state),
         Err(error) => Outcome::failed(Diagnostics::from(
             Diagnostic::error(
@@ -108,7 +110,7 @@ fn same_version(entry: &Registered, stored: Json, type_name: &str) -> Outcome {
                 format!(
                     "{} does not match the schema: {}. The provider changed this type without increasing the schema \
                      version. Use the release that wrote the state, or a later release with a higher schema version.",
-                    place(&error.path),
+                    describe_path(&error.path),
                     error.message
                 ),
             )
@@ -117,12 +119,12 @@ fn same_version(entry: &Registered, stored: Json, type_name: &str) -> Outcome {
     }
 }
 
-fn place(path: &denobridge_core::cty::Path) -> String {
+fn describe_path(path: &denobridge_core::cty::Path) -> String {
     if path.is_root() { "The state".to_owned() } else { format!("\"{path}\"") }
 }
 
 /// Adds and removes object attributes recursively so that the JSON matches `ty`.
-pub(crate) fn fitted(json: Json, ty: &Type) -> Json {
+pub(crate) fn conform_json(json: Json, ty: &Type) -> Json {
     match (json, ty) {
         (Json::Object(mut stored), Type::Object(object)) => Json::Object(
             object
@@ -130,18 +132,18 @@ pub(crate) fn fitted(json: Json, ty: &Type) -> Json {
                 .iter()
                 .map(|(name, ty)| {
                     let value = stored.remove(&**name).unwrap_or(Json::Null);
-                    (name.to_string(), fitted(value, ty))
+                    (name.to_string(), conform_json(value, ty))
                 })
                 .collect(),
         ),
         (Json::Object(entries), Type::Map(element)) => {
-            Json::Object(entries.into_iter().map(|(key, value)| (key, fitted(value, element))).collect())
+            Json::Object(entries.into_iter().map(|(key, value)| (key, conform_json(value, element))).collect())
         }
         (Json::Array(items), Type::List(element) | Type::Set(element)) => {
-            Json::Array(items.into_iter().map(|item| fitted(item, element)).collect())
+            Json::Array(items.into_iter().map(|item| conform_json(item, element)).collect())
         }
         (Json::Array(items), Type::Tuple(types)) if items.len() == types.len() => {
-            Json::Array(items.into_iter().zip(types.iter()).map(|(item, ty)| fitted(item, ty)).collect())
+            Json::Array(items.into_iter().zip(types.iter()).map(|(item, ty)| conform_json(item, ty)).collect())
         }
         (json, _) => json,
     }

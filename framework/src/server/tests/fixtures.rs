@@ -43,16 +43,16 @@ pub(crate) fn object(does: &str, id: Value) -> Value {
     Value::object([("does", Value::string(does)), ("secret", Value::string(CANARY)), ("id", id)])
 }
 
-pub(crate) fn done(config: &Value) -> Value {
+pub(crate) fn with_id(config: &Value) -> Value {
     config.clone().with_attribute("id", Value::string("1"))
 }
 
-pub(crate) fn does(value: &Value) -> String {
+pub(crate) fn behavior_of(value: &Value) -> String {
     value.attribute("does").and_then(Value::as_str).unwrap_or_default().to_owned()
 }
 
 /// What every component does before its work: panic, fail or tell a secret.
-pub(crate) fn obey(word: &str) -> Diagnostics {
+pub(crate) fn inject_failure(word: &str) -> Diagnostics {
     match word {
         "panic" => panic!("deliberate"),
         "fail" => Diagnostic::error("", format!("cannot use {CANARY}")).into(),
@@ -60,8 +60,8 @@ pub(crate) fn obey(word: &str) -> Diagnostics {
     }
 }
 
-pub(crate) fn validated(config: &Value) -> Diagnostics {
-    match does(config).as_str() {
+pub(crate) fn validate_config(config: &Value) -> Diagnostics {
+    match behavior_of(config).as_str() {
         "panic in validate" => panic!("deliberate"),
         "invalid" => Diagnostic::error("invalid", format!("not {CANARY}")).into(),
         _ => Diagnostics::new(),
@@ -77,11 +77,11 @@ impl ErasedDataSource for Lookup {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
     async fn read(&self, context: &Context, config: Value) -> DataRead {
-        match does(&config).as_str() {
+        match behavior_of(&config).as_str() {
             "unknown" => DataRead::of(config.with_attribute("id", Value::unknown(Type::String))),
             "null" => DataRead::of(Value::null(config.ty())),
             "defer" => DataRead { deferred: Some(Deferred::AbsentPrerequisite), ..DataRead::default() },
@@ -89,7 +89,7 @@ impl ErasedDataSource for Lookup {
                 let meta = context.provider_meta().and_then(|meta| meta.attribute("team")).cloned();
                 DataRead::of(config.with_attribute("id", meta.unwrap_or_else(|| Value::string("none"))))
             }
-            word => DataRead { state: Some(done(&config)), diagnostics: obey(word), deferred: None },
+            word => DataRead { state: Some(with_id(&config)), diagnostics: inject_failure(word), deferred: None },
         }
     }
 }
@@ -103,27 +103,30 @@ impl ErasedEphemeralResource for Token {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
     async fn open(&self, _: &Context, config: Value, private: &mut PrivateData) -> Opened {
-        let word = does(&config);
+        let word = behavior_of(&config);
         private.set("word", &word).unwrap();
         let renew_at = Some(SystemTime::UNIX_EPOCH + Duration::from_secs(60));
-        let result =
-            if word == "other" { done(&config).with_attribute("does", Value::string("?")) } else { done(&config) };
-        Opened { result: Some(result), renew_at, deferred: None, diagnostics: obey(&word) }
+        let result = if word == "other" {
+            with_id(&config).with_attribute("does", Value::string("?"))
+        } else {
+            with_id(&config)
+        };
+        Opened { result: Some(result), renew_at, deferred: None, diagnostics: inject_failure(&word) }
     }
 
     async fn renew(&self, _: &Context, private: &mut PrivateData) -> Renewed {
         let word: String = private.get("word").unwrap().unwrap();
         private.set("renewed", &true).unwrap();
-        Renewed { renew_at: None, diagnostics: obey(word.trim_start_matches("later ")) }
+        Renewed { renew_at: None, diagnostics: inject_failure(word.trim_start_matches("later ")) }
     }
 
     async fn close(&self, _: &Context, private: &PrivateData) -> Diagnostics {
         let word: String = private.get("word").unwrap().unwrap();
-        obey(word.trim_start_matches("later "))
+        inject_failure(word.trim_start_matches("later "))
     }
 }
 
@@ -136,27 +139,27 @@ impl ErasedAction for Reboot {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
     async fn plan(&self, _: &Context, config: &Value) -> ActionPlan {
-        let deferred = match does(config).as_str() {
+        let deferred = match behavior_of(config).as_str() {
             "defer" => Some(Deferred::ProviderConfigUnknown),
             "defer wrongly" => Some(Deferred::AbsentPrerequisite),
             _ => None,
         };
-        ActionPlan { deferred, diagnostics: obey(&does(config)) }
+        ActionPlan { deferred, diagnostics: inject_failure(&behavior_of(config)) }
     }
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {
         progress.report("one");
         tokio::task::yield_now().await;
         progress.report(format!("two {CANARY}"));
-        if does(&config) == "slow" {
+        if behavior_of(&config) == "slow" {
             context.call().cancellation().cancelled().await;
             return Diagnostic::error("stopped", "").into();
         }
-        obey(&does(&config))
+        inject_failure(&behavior_of(&config))
     }
 }
 
@@ -170,13 +173,14 @@ impl ErasedListResource for Things {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
-    async fn list(&self, _: &Context, query: ListQuery, found: &Found) -> Diagnostics {
+    async fn list(&self, _: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
         for number in 0..5 {
             let identity = Value::object([("id", Value::string(number.to_string()))]);
-            let identity = if does(&query.config) == "no identity" { Value::null(identity.ty()) } else { identity };
+            let identity =
+                if behavior_of(&query.config) == "no identity" { Value::null(identity.ty()) } else { identity };
             let object = query.include_object.then(|| object("x", Value::string(number.to_string())));
             let display_name = format!("thing {number}");
             let listed = Listed { identity, display_name, object, diagnostics: Diagnostics::new() };
@@ -184,7 +188,7 @@ impl ErasedListResource for Things {
                 return Diagnostics::new();
             }
         }
-        obey(&does(&query.config))
+        inject_failure(&behavior_of(&query.config))
     }
 }
 
@@ -195,13 +199,13 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    fn obey(&self) -> Diagnostics {
+    fn inject_failure(&self) -> Diagnostics {
         let word = self.word.lock().unwrap().clone();
-        obey(word.trim_start_matches("later "))
+        inject_failure(word.trim_start_matches("later "))
     }
 
-    fn tried<T>(&self, result: T) -> Result<T, Diagnostics> {
-        let said = self.obey();
+    fn fail_or<T>(&self, result: T) -> Result<T, Diagnostics> {
+        let said = self.inject_failure();
         if said.has_errors() { Err(said) } else { Ok(result) }
     }
 }
@@ -213,40 +217,40 @@ impl ErasedStateStore for Store {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
     async fn configure(&self, _: &Context, config: Value) -> Diagnostics {
-        *self.word.lock().unwrap() = does(&config);
-        obey(&does(&config))
+        *self.word.lock().unwrap() = behavior_of(&config);
+        inject_failure(&behavior_of(&config))
     }
 
     async fn read(&self, _: &Context, state_id: &str) -> Result<Option<Bytes>, Diagnostics> {
         let state = self.states.lock().unwrap().get(state_id).cloned();
-        self.tried(state)
+        self.fail_or(state)
     }
 
     async fn write(&self, _: &Context, state_id: &str, state: Bytes) -> Diagnostics {
         self.states.lock().unwrap().insert(state_id.to_owned(), state);
-        self.obey()
+        self.inject_failure()
     }
 
     async fn lock(&self, _: &Context, state_id: &str, operation: &str) -> Result<String, Diagnostics> {
-        self.tried(format!("{state_id} for {operation}"))
+        self.fail_or(format!("{state_id} for {operation}"))
     }
 
     async fn unlock(&self, _: &Context, _: &str, lock_id: &str) -> Diagnostics {
-        if lock_id.is_empty() { Diagnostic::error("no lock", "").into() } else { self.obey() }
+        if lock_id.is_empty() { Diagnostic::error("no lock", "").into() } else { self.inject_failure() }
     }
 
     async fn list(&self, _: &Context) -> Result<Vec<String>, Diagnostics> {
         let names = self.states.lock().unwrap().keys().cloned().collect();
-        self.tried(names)
+        self.fail_or(names)
     }
 
     async fn delete(&self, _: &Context, state_id: &str) -> Diagnostics {
         self.states.lock().unwrap().remove(state_id);
-        self.obey()
+        self.inject_failure()
     }
 }
 
@@ -263,7 +267,7 @@ impl ErasedResource for Object {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
     fn identity_schema(&self) -> Option<IdentitySchema> {
@@ -278,52 +282,52 @@ impl ErasedResource for Object {
     }
 
     async fn modify_plan(&self, _: &Context, plan: &mut crate::PlanEdit) -> Diagnostics {
-        obey(does(plan.planned()).trim_start_matches("plan "))
+        inject_failure(behavior_of(plan.planned()).trim_start_matches("plan "))
     }
 
     async fn create(&self, _: &Context, request: Create<'_>) -> Outcome {
-        let diagnostics = obey(&does(&request.config));
-        Outcome { state: (!diagnostics.has_errors()).then(|| done(&request.planned)), diagnostics }
+        let diagnostics = inject_failure(&behavior_of(&request.config));
+        Outcome { state: (!diagnostics.has_errors()).then(|| with_id(&request.planned)), diagnostics }
     }
 
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
-        match does(&request.state).as_str() {
+        match behavior_of(&request.state).as_str() {
             "rename" => Outcome::of(request.state.with_attribute("id", Value::string("2"))),
             "wait" => {
                 context.call().cancellation().cancelled().await;
                 Outcome::of(request.state)
             }
-            word => Outcome { diagnostics: obey(word), state: Some(request.state) },
+            word => Outcome { diagnostics: inject_failure(word), state: Some(request.state) },
         }
     }
 
     async fn update(&self, _: &Context, request: Update<'_>) -> Outcome {
-        let diagnostics = obey(&does(&request.config));
+        let diagnostics = inject_failure(&behavior_of(&request.config));
         Outcome { state: Some(request.planned), diagnostics }
     }
 
     async fn delete(&self, _: &Context, request: Delete<'_>) -> Diagnostics {
-        obey(&does(&request.prior))
+        inject_failure(&behavior_of(&request.prior))
     }
 
     async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {
         let ImportTarget::Id(id) = request.target;
-        Outcome { diagnostics: obey(id), state: Some(object("x", Value::string(id))) }
+        Outcome { diagnostics: inject_failure(id), state: Some(object("x", Value::string(id))) }
     }
 
     async fn import_by_identity(&self, _: &Context, request: ImportIdentity<'_>) -> Outcome {
         let id = request.identity.attribute("id").unwrap().clone();
-        Outcome { diagnostics: obey(id.as_str().unwrap()), state: Some(object("x", id)) }
+        Outcome { diagnostics: inject_failure(id.as_str().unwrap()), state: Some(object("x", id)) }
     }
 
     async fn upgrade_identity(&self, _: &Context, request: UpgradeIdentity) -> Result<Value, Diagnostics> {
         let name = request.identity["name"].as_str().unwrap();
-        obey(name);
+        inject_failure(name);
         Ok(Value::object([("id", Value::string(name))]))
     }
 
     async fn defer(&self, _: &Context, value: Option<&Value>) -> Option<Deferred> {
-        value.is_some_and(|value| does(value) == "defer").then_some(Deferred::ResourceConfigUnknown)
+        value.is_some_and(|value| behavior_of(value) == "defer").then_some(Deferred::ResourceConfigUnknown)
     }
 
     fn move_sources(&self) -> Vec<MoveSource> {
@@ -332,20 +336,20 @@ impl ErasedResource for Object {
     }
 
     async fn take_over(&self, _: &Context, request: Move<'_>) -> Outcome {
-        obey(request.type_name);
+        inject_failure(request.type_name);
         request.private.set("from", &request.type_name).unwrap();
         Outcome::of(object("moved", Value::string(request.state["name"].as_str().unwrap())))
     }
 
     async fn generate_config(&self, _: &Context, state: Value) -> Outcome {
-        obey(&does(&state));
+        inject_failure(&behavior_of(&state));
         Outcome::of(crate::plan::config_of(&self.schema().block, &state))
     }
 
     fn state_upgrades(&self) -> StateUpgrades {
         StateUpgrades::default()
             .from_version(0, |mut state| {
-                obey(state["was"].as_str().unwrap_or_default());
+                inject_failure(state["was"].as_str().unwrap_or_default());
                 state["v1"] = state["was"].take();
                 Ok(state)
             })

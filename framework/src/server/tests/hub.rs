@@ -97,7 +97,7 @@ impl ErasedDataSource for Owner {
     }
 }
 
-fn error_of(builder: ProviderBuilder) -> BuildError {
+fn build_error(builder: ProviderBuilder) -> BuildError {
     builder.build().map(|_| ()).unwrap_err()
 }
 
@@ -107,20 +107,20 @@ async fn merges_capability_settings_and_reports_conflicts() {
     let schema = schema.unwrap().schema;
     let names: Vec<&str> = schema.provider.block.attributes.iter().map(|attribute| &*attribute.name).collect();
     assert_eq!(names, ["region", "endpoint", "key"]);
-    let error = error_of(with_metrics().capability("statistics", Box::new(Metrics))).to_string();
+    let error = build_error(with_metrics().capability("statistics", Box::new(Metrics))).to_string();
     assert!(
         error.contains("the capability metrics and the capability statistics") && error.contains("endpoint"),
         "{error}"
     );
     let own = Attribute { optional: true, ..Attribute::new("key", Type::String) };
     let own = Schema { version: 0, block: Block { attributes: vec![own], ..Block::default() } };
-    let error = error_of(with_metrics().config_schema(own)).to_string();
+    let error = build_error(with_metrics().config_schema(own)).to_string();
     assert!(error.contains("the provider itself and the capability metrics"), "{error}");
 }
 
 #[tokio::test]
 async fn components_require_their_capability() {
-    let unknown = error_of(with_metrics().component_of("nothing", "f", function(signature(), repeat)));
+    let unknown = build_error(with_metrics().component_of("nothing", "f", function(signature(), repeat)));
     assert!(
         matches!(&unknown, BuildError::UnknownCapability { capability, .. } if capability == "nothing"),
         "{unknown}"
@@ -167,10 +167,10 @@ async fn registration_closes_after_serving_schema() {
 }
 
 /// Describes itself as its number says: with a panic, or with a schema that Terraform refuses.
-struct Broken(u8);
+struct InvalidDataSource(u8);
 
 #[async_trait::async_trait]
-impl ErasedDataSource for Broken {
+impl ErasedDataSource for InvalidDataSource {
     fn schema(&self) -> Schema {
         assert_ne!(self.0, 0, "no schema");
         let attributes = vec![attribute("count", |a| a.optional = true)];
@@ -185,7 +185,7 @@ impl ErasedDataSource for Broken {
 #[tokio::test]
 async fn skips_invalid_component_with_warning() {
     let hub = Arc::new(Hub::new());
-    let broken = |number| Component::DataSource(Arc::new(Broken(number)));
+    let broken = |number| Component::DataSource(Arc::new(InvalidDataSource(number)));
     let list: Box<dyn crate::erased::ErasedListResource> = Box::new(Things);
     hub.register("test_panics", broken(0)).unwrap();
     hub.register("test_reserved", broken(1)).unwrap();
@@ -226,10 +226,10 @@ async fn metadata_matches_schema_for_every_kind() {
 
 #[test]
 fn invalid_builder_component_fails_build() {
-    let error = error_of(ProviderBuilder::new("test").data_source("test_x", Box::new(Broken(0))));
+    let error = build_error(ProviderBuilder::new("test").data_source("test_x", Box::new(InvalidDataSource(0))));
     assert!(error.to_string().contains("panicked while declaring its schema"), "{error}");
-    let error = error_of(ProviderBuilder::new("test").data_source("test_x", Box::new(Broken(1))));
+    let error = build_error(ProviderBuilder::new("test").data_source("test_x", Box::new(InvalidDataSource(1))));
     assert!(matches!(error, BuildError::Schema { .. }), "{error}");
-    let error = error_of(ProviderBuilder::new("test").list_resource("test_x", Box::new(Things)));
+    let error = build_error(ProviderBuilder::new("test").list_resource("test_x", Box::new(Things)));
     assert!(error.to_string().contains("a managed resource with the same name and an identity schema"), "{error}");
 }

@@ -9,7 +9,7 @@ use futures::StreamExt;
 use super::fixtures::*;
 use super::summaries;
 
-const WAITING: ClientCapabilities = ClientCapabilities {
+const DEFERRAL_ALLOWED: ClientCapabilities = ClientCapabilities {
     deferral_allowed: true,
     write_only_attributes_allowed: true,
     store_planned_private: true,
@@ -53,7 +53,7 @@ async fn provider_meta_reaches_component() {
 
 #[tokio::test]
 async fn deferral_requires_client_support() {
-    let response = read_data("defer", WAITING, DynamicValue::Absent).await;
+    let response = read_data("defer", DEFERRAL_ALLOWED, DynamicValue::Absent).await;
     assert_eq!(response.deferred, Some(Deferred::AbsentPrerequisite));
     assert!(!response.diagnostics.has_errors());
     let response = read_data("defer", ClientCapabilities::default(), DynamicValue::Absent).await;
@@ -171,10 +171,10 @@ async fn invoke(does: &str) -> Vec<InvokeActionEvent> {
 #[tokio::test]
 async fn plans_action_and_reports_progress() {
     for (does, client_capabilities, deferred, fails) in [
-        ("x", WAITING, None, false),
-        ("defer", WAITING, Some(Deferred::ProviderConfigUnknown), false),
+        ("x", DEFERRAL_ALLOWED, None, false),
+        ("defer", DEFERRAL_ALLOWED, Some(Deferred::ProviderConfigUnknown), false),
         ("defer", ClientCapabilities::default(), Some(Deferred::ProviderConfigUnknown), true),
-        ("defer wrongly", WAITING, Some(Deferred::AbsentPrerequisite), true),
+        ("defer wrongly", DEFERRAL_ALLOWED, Some(Deferred::AbsentPrerequisite), true),
     ] {
         let request =
             PlanActionRequest { type_name: "test_reboot".into(), config: config(does).into(), client_capabilities };

@@ -12,7 +12,7 @@ fn identity(id: Value) -> DynamicValue {
     Value::object([("id", id)]).into()
 }
 
-fn known(id: &str) -> Option<DynamicValue> {
+fn known_identity(id: &str) -> Option<DynamicValue> {
     Some(identity(Value::string(id)))
 }
 
@@ -41,7 +41,7 @@ async fn create_returns_identity() {
     };
     let applied = provider().apply_resource_change(&Call::new(), request).await.unwrap();
     assert!(applied.diagnostics.is_empty(), "{:?}", applied.diagnostics);
-    assert_eq!(applied.new_identity, known("1"));
+    assert_eq!(applied.new_identity, known_identity("1"));
 }
 
 async fn read(does: &str, current_identity: Option<DynamicValue>) -> ReadResourceResponse {
@@ -53,11 +53,15 @@ async fn read(does: &str, current_identity: Option<DynamicValue>) -> ReadResourc
 
 #[tokio::test]
 async fn rejects_identity_changes() {
-    assert_eq!(read("x", None).await.new_identity, known("1"));
-    let response = read("rename", known("1")).await;
+    assert_eq!(read("x", None).await.new_identity, known_identity("1"));
+    let response = read("rename", known_identity("1")).await;
     assert!(details(&response.diagnostics).contains("changed the identity"), "{:?}", response.diagnostics);
-    assert_eq!(response.new_identity, known("1"));
-    assert_eq!(read("fail", known("1")).await.new_identity, known("1"), "what cannot be reached keeps its identity");
+    assert_eq!(response.new_identity, known_identity("1"));
+    assert_eq!(
+        read("fail", known_identity("1")).await.new_identity,
+        known_identity("1"),
+        "what cannot be reached keeps its identity"
+    );
 }
 
 async fn import(type_name: &str, id: &str, identity: Option<DynamicValue>) -> ImportResourceStateResponse {
@@ -68,29 +72,30 @@ async fn import(type_name: &str, id: &str, identity: Option<DynamicValue>) -> Im
 
 #[tokio::test]
 async fn imports_by_id_and_identity() {
-    for (id, identity) in [("7", None), ("", known("7"))] {
+    for (id, identity) in [("7", None), ("", known_identity("7"))] {
         let response = import("test_object", id, identity).await;
         assert!(response.diagnostics.is_empty(), "{:?}", response.diagnostics);
-        assert_eq!(response.imported_resources[0].identity, known("7"));
+        assert_eq!(response.imported_resources[0].identity, known_identity("7"));
     }
     let without = import("test_object", "", Some(identity(Value::null(Type::String)))).await;
     assert_eq!(summaries(&without.diagnostics), ["Missing identity attribute"]);
-    let plain = import("test_plain", "", known("7")).await;
+    let plain = import("test_plain", "", known_identity("7")).await;
     assert_eq!(summaries(&plain.diagnostics), ["Import by identity is not supported"]);
 }
 
-fn raw(json: &'static str) -> RawState {
+fn raw_state(json: &'static str) -> RawState {
     RawState { json: Bytes::from_static(json.as_bytes()), ..RawState::default() }
 }
 
 #[tokio::test]
 async fn upgrades_state_through_every_version() {
     for (version, json) in [(0, r#"{"was":"it"}"#), (1, r#"{"v1":"it"}"#), (2, r#"{"does":"it"}"#)] {
-        let request = UpgradeResourceStateRequest { type_name: "test_object".into(), version, raw_state: raw(json) };
+        let request =
+            UpgradeResourceStateRequest { type_name: "test_object".into(), version, raw_state: raw_state(json) };
         let response = provider().upgrade_resource_state(&Call::new(), request).await.unwrap();
         assert!(response.diagnostics.is_empty(), "{:?}", response.diagnostics);
         let state = response.upgraded_state.decode(&schema().implied_type()).unwrap();
-        assert_eq!(does(&state), "it", "version {version}");
+        assert_eq!(behavior_of(&state), "it", "version {version}");
     }
 }
 
@@ -104,11 +109,11 @@ async fn upgrades_identities() {
         (1, "{", true),
     ] {
         let request =
-            UpgradeResourceIdentityRequest { type_name: "test_object".into(), version, raw_identity: raw(json) };
+            UpgradeResourceIdentityRequest { type_name: "test_object".into(), version, raw_identity: raw_state(json) };
         let response = provider().upgrade_resource_identity(&Call::new(), request).await.unwrap();
         assert_eq!(response.diagnostics.has_errors(), fails, "{version} {json}: {:?}", response.diagnostics);
         if !fails {
-            assert_eq!(Some(response.upgraded_identity), known("7"));
+            assert_eq!(Some(response.upgraded_identity), known_identity("7"));
         }
     }
 }
@@ -125,14 +130,14 @@ async fn moves_state_from_another_type() {
         let request = MoveResourceStateRequest {
             source_provider_address: address.to_owned(),
             source_type_name: source_type_name.to_owned(),
-            source_state: raw(r#"{"name":"7"}"#),
+            source_state: raw_state(r#"{"name":"7"}"#),
             target_type_name: "test_object".into(),
             ..Default::default()
         };
         let response = provider().move_resource_state(&Call::new(), request).await.unwrap();
         assert_eq!(summaries(&response.diagnostics), summary.into_iter().collect::<Vec<_>>(), "{address}");
         if summary.is_none() {
-            assert_eq!(response.target_identity, known("7"));
+            assert_eq!(response.target_identity, known_identity("7"));
             assert_eq!(response.target_private, Bytes::from_static(br#"{"from":"Im9sZF90aGluZyI="}"#));
         }
     }
@@ -145,7 +150,7 @@ async fn generated_config_omits_computed_attributes() {
     let response = provider().generate_resource_config(&Call::new(), request).await.unwrap();
     let config = response.config.decode(&schema().implied_type()).unwrap();
     assert!(config.attribute("id").unwrap().is_null());
-    assert_eq!(does(&config), "x");
+    assert_eq!(behavior_of(&config), "x");
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ use super::fixtures::*;
 
 /// What `word` makes of every procedure that a component has a part in. `type_names` are of: resources, data sources,
 /// ephemeral resources, actions, list resources, state stores, functions.
-async fn everywhere(provider: &impl Provider, word: &str, known: bool) -> Vec<(&'static str, Diagnostics)> {
+async fn call_all_rpcs(provider: &impl Provider, word: &str, known: bool) -> Vec<(&'static str, Diagnostics)> {
     let call = &Call::new();
     let name = |name: &str| if known { name.into() } else { "test_other".into() };
     let value = || DynamicValue::from(config(word));
@@ -24,14 +24,14 @@ async fn everywhere(provider: &impl Provider, word: &str, known: bool) -> Vec<(&
     let raw = |json: String| RawState { json: Bytes::from(json), ..RawState::default() };
     let text = || word.to_owned();
     let mut said = Vec::new();
-    macro_rules! ask {
+    macro_rules! call {
         ($($method:ident($request:ident { $($field:ident: $value:expr),* });)*) => {$(
             #[allow(clippy::needless_update)]
             let request = $request { $($field: $value,)* ..Default::default() };
             said.push((stringify!($method), provider.$method(call, request).await.unwrap().diagnostics));
         )*};
     }
-    ask! {
+    call! {
         read_resource(ReadResourceRequest { type_name: name("test_object"), current_state: object() });
         plan_resource_change(PlanResourceChangeRequest {
             type_name: name("test_object"), prior_state: null(), proposed_new_state: value(), config: value()
@@ -65,7 +65,7 @@ async fn everywhere(provider: &impl Provider, word: &str, known: bool) -> Vec<(&
         said.remove(12);
     }
     if word == "panic" || !known {
-        ask! {
+        call! {
             upgrade_resource_state(UpgradeResourceStateRequest {
                 type_name: name("test_object"), version: 0, raw_state: raw(format!(r#"{{"was":"{word}"}}"#))
             });
@@ -78,11 +78,11 @@ async fn everywhere(provider: &impl Provider, word: &str, known: bool) -> Vec<(&
             generate_resource_config(GenerateResourceConfigRequest { type_name: name("test_object"), state: object() });
         }
     }
-    said.extend(in_streams(provider, word, &name).await);
+    said.extend(call_streaming_rpcs(provider, word, &name).await);
     said
 }
 
-async fn in_streams(
+async fn call_streaming_rpcs(
     provider: &impl Provider,
     word: &str,
     name: &impl Fn(&str) -> std::sync::Arc<str>,
@@ -115,7 +115,7 @@ async fn in_streams(
 #[tokio::test]
 async fn provider_survives_panic_in_every_rpc() {
     let provider = provider();
-    for (procedure, said) in everywhere(&provider, "panic", true).await {
+    for (procedure, said) in call_all_rpcs(&provider, "panic", true).await {
         let text = details(&said);
         assert!(said.has_errors() && text.contains("The provider panicked: deliberate"), "{procedure}: {text}");
     }
@@ -132,7 +132,7 @@ async fn provider_survives_panic_in_every_rpc() {
 
 #[tokio::test]
 async fn failures_name_operation_and_redact_secrets() {
-    for (procedure, said) in everywhere(&provider(), "fail", true).await {
+    for (procedure, said) in call_all_rpcs(&provider(), "fail", true).await {
         let text = details(&said);
         assert!(said.has_errors(), "{procedure}");
         assert!(said.iter().all(|diagnostic| diagnostic.summary.starts_with("Failed to ")), "{procedure}: {text}");
@@ -157,7 +157,7 @@ async fn failures_name_operation_and_redact_secrets() {
 
 #[tokio::test]
 async fn unknown_components_report_not_found() {
-    for (procedure, said) in everywhere(&provider(), "x", false).await {
+    for (procedure, said) in call_all_rpcs(&provider(), "x", false).await {
         assert!(said.iter().any(|diagnostic| diagnostic.summary.ends_with(" not found")), "{procedure}: {said:?}");
     }
     let request = CallFunctionRequest { name: "other".into(), arguments: Vec::new() };
@@ -168,7 +168,7 @@ async fn unknown_components_report_not_found() {
 }
 
 /// The configuration check of every kind.
-async fn validations(word: &str) -> Vec<Diagnostics> {
+async fn validate_all_kinds(word: &str) -> Vec<Diagnostics> {
     let (provider, call) = (provider(), Call::new());
     let mut said = Vec::new();
     macro_rules! check {
@@ -193,13 +193,13 @@ async fn validations(word: &str) -> Vec<Diagnostics> {
 
 #[tokio::test]
 async fn validates_every_kind_and_catches_panics() {
-    for said in validations("x").await {
+    for said in validate_all_kinds("x").await {
         assert!(said.is_empty(), "{said:?}");
     }
-    for said in validations("panic in validate").await {
+    for said in validate_all_kinds("panic in validate").await {
         assert!(details(&said).contains("The provider panicked: deliberate"), "{said:?}");
     }
-    let mut invalid = validations("invalid").await;
+    let mut invalid = validate_all_kinds("invalid").await;
     invalid.pop();
     for said in invalid {
         assert_eq!(details(&said), "invalid: not (sensitive)\n");

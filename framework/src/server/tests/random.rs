@@ -16,7 +16,7 @@ use crate::host::{Host, HostOptions};
 
 /// A source of choices: the same number makes the same choices.
 #[derive(Clone)]
-struct Dice {
+struct Generator {
     state: u64,
     /// Whether configurations show what is behind their unknown parts.
     reveals: bool,
@@ -24,15 +24,15 @@ struct Dice {
 
 /// Where an attribute stands, which restricts what it may be.
 #[derive(Clone, Copy, Default)]
-struct Place {
+struct AttributeContext {
     /// Inside of a list, set or map: nothing dynamic.
     in_collection: bool,
     /// Inside of a set: nothing write-only, and no defaults.
     in_set: bool,
 }
 
-impl Place {
-    fn inside(self, nesting: Nesting) -> Self {
+impl AttributeContext {
+    fn nested(self, nesting: Nesting) -> Self {
         Self {
             in_collection: self.in_collection || !matches!(nesting, Nesting::Single | Nesting::Group),
             in_set: self.in_set || nesting == Nesting::Set,
@@ -40,13 +40,13 @@ impl Place {
     }
 }
 
-impl Dice {
+impl Generator {
     fn new(seed: u64) -> Self {
         Self { state: seed.max(1), reveals: false }
     }
 
     /// A number below `bound`.
-    fn below(&mut self, bound: u64) -> u64 {
+    fn next_below(&mut self, bound: u64) -> u64 {
         // xorshift64*, which is good enough for choices.
         self.state ^= self.state >> 12;
         self.state ^= self.state << 25;
@@ -54,12 +54,12 @@ impl Dice {
         (self.state.wrapping_mul(0x2545_F491_4F6C_DD1D) >> 33) % bound
     }
 
-    fn of<T: Copy>(&mut self, choices: &[T]) -> T {
-        choices[self.below(choices.len() as u64) as usize]
+    fn choose<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.next_below(choices.len() as u64) as usize]
     }
 
-    fn ty(&mut self, place: Place) -> Type {
-        match self.below(if place.in_collection { 8 } else { 9 }) {
+    fn ty(&mut self, place: AttributeContext) -> Type {
+        match self.next_below(if place.in_collection { 8 } else { 9 }) {
             0 | 1 => Type::String,
             2 => Type::Number,
             3 => Type::Bool,
@@ -71,29 +71,29 @@ impl Dice {
         }
     }
 
-    fn attributes(&mut self, depth: u32, place: Place) -> Vec<Attribute> {
-        let count = 1 + self.below(3);
+    fn attributes(&mut self, depth: u32, place: AttributeContext) -> Vec<Attribute> {
+        let count = 1 + self.next_below(3);
         (0..count).map(|index| self.attribute(&format!("a{index}"), depth, place)).collect()
     }
 
-    fn attribute(&mut self, name: &str, depth: u32, place: Place) -> Attribute {
-        if depth > 0 && self.below(3) == 0 {
-            let nesting = self.of(&[Nesting::Single, Nesting::List, Nesting::Set, Nesting::Map]);
-            let mut nested = Attribute::nested(name, nesting, self.attributes(depth - 1, place.inside(nesting)));
-            self.flags(&mut nested);
+    fn attribute(&mut self, name: &str, depth: u32, place: AttributeContext) -> Attribute {
+        if depth > 0 && self.next_below(3) == 0 {
+            let nesting = self.choose(&[Nesting::Single, Nesting::List, Nesting::Set, Nesting::Map]);
+            let mut nested = Attribute::nested(name, nesting, self.attributes(depth - 1, place.nested(nesting)));
+            self.set_flags(&mut nested);
             if nested.optional && nested.computed {
-                computed_inside(&mut nested);
+                make_nested_computed(&mut nested);
             }
             return nested;
         }
         let mut attribute = Attribute::new(name, self.ty(place));
-        match self.below(8) {
+        match self.next_below(8) {
             0 if !place.in_set => (attribute.optional, attribute.write_only) = (true, true),
             1 => (attribute.optional, attribute.sensitive) = (true, true),
             // Two elements of a set may be the same but for a default, and core does not take it if one of them goes.
             2 if !place.in_set => {
                 (attribute.optional, attribute.computed) = (true, true);
-                let default = self.known(&attribute.implied_type());
+                let default = self.known_value(&attribute.implied_type());
                 attribute.annotations =
                     Some(Arc::new(Annotations { default: Some(default), ..Annotations::default() }));
             }
@@ -105,59 +105,60 @@ impl Dice {
                 attribute.optional = true;
                 attribute.annotations = Some(Arc::new(Annotations { replaces: true, ..Annotations::default() }));
             }
-            _ => self.flags(&mut attribute),
+            _ => self.set_flags(&mut attribute),
         }
         attribute
     }
 
-    fn flags(&mut self, attribute: &mut Attribute) {
+    fn set_flags(&mut self, attribute: &mut Attribute) {
         (attribute.required, attribute.optional, attribute.computed) =
-            self.of(&[(true, false, false), (false, true, false), (false, true, true), (false, false, true)]);
+            self.choose(&[(true, false, false), (false, true, false), (false, true, true), (false, false, true)]);
     }
 
-    fn block(&mut self, depth: u32, place: Place) -> Block {
+    fn block(&mut self, depth: u32, place: AttributeContext) -> Block {
         let attributes = self.attributes(1, place);
-        let count = if depth == 0 { 0 } else { self.below(3) };
+        let count = if depth == 0 { 0 } else { self.next_below(3) };
         let blocks = (0..count).map(|index| self.nested_block(&format!("b{index}"), depth - 1, place)).collect();
         Block { attributes, blocks, ..Block::default() }
     }
 
-    fn nested_block(&mut self, name: &str, depth: u32, place: Place) -> NestedBlock {
-        let nesting = self.of(&[Nesting::Single, Nesting::Group, Nesting::List, Nesting::Set, Nesting::Map]);
-        let block = self.block(depth, place.inside(nesting));
+    fn nested_block(&mut self, name: &str, depth: u32, place: AttributeContext) -> NestedBlock {
+        let nesting = self.choose(&[Nesting::Single, Nesting::Group, Nesting::List, Nesting::Set, Nesting::Map]);
+        let block = self.block(depth, place.nested(nesting));
         let (min_items, max_items) = match nesting {
-            Nesting::List | Nesting::Set => (self.below(2), self.of(&[0, 3])),
-            Nesting::Single => self.of(&[(0, 0), (1, 1)]),
+            Nesting::List | Nesting::Set => (self.next_below(2), self.choose(&[0, 3])),
+            Nesting::Single => self.choose(&[(0, 0), (1, 1)]),
             Nesting::Group | Nesting::Map => (0, 0),
         };
         NestedBlock { name: name.into(), nesting, block, min_items, max_items }
     }
 
     /// A known value of a type.
-    fn known(&mut self, ty: &Type) -> Value {
-        let count = self.below(3);
+    fn known_value(&mut self, ty: &Type) -> Value {
+        let count = self.next_below(3);
         match ty {
-            Type::String => Value::string(self.of(&["", "a", "b", "é"])),
-            Type::Number => Value::number(self.of(&[0_i64, 1, -7])),
-            Type::Bool => Value::bool(self.below(2) == 0),
-            Type::List(element) => Value::list((**element).clone(), (0..count).map(|_| self.known(element))),
+            Type::String => Value::string(self.choose(&["", "a", "b", "é"])),
+            Type::Number => Value::number(self.choose(&[0_i64, 1, -7])),
+            Type::Bool => Value::bool(self.next_below(2) == 0),
+            Type::List(element) => Value::list((**element).clone(), (0..count).map(|_| self.known_value(element))),
             Type::Set(element) => {
-                let items: Vec<_> = (0..count).map(|_| self.known(element)).collect();
+                let items: Vec<_> = (0..count).map(|_| self.known_value(element)).collect();
                 Value::set((**element).clone(), items)
             }
             Type::Map(element) => {
-                let entries: Vec<_> = (0..count).map(|index| (format!("k{index}"), self.known(element))).collect();
+                let entries: Vec<_> =
+                    (0..count).map(|index| (format!("k{index}"), self.known_value(element))).collect();
                 Value::map((**element).clone(), entries)
             }
             Type::Object(object) => {
                 let attributes: Vec<_> =
-                    object.attributes.iter().map(|(name, ty)| (name.clone(), self.known(ty))).collect();
+                    object.attributes.iter().map(|(name, ty)| (name.clone(), self.known_value(ty))).collect();
                 Value::object(attributes)
             }
-            Type::Tuple(types) => Value::tuple(types.iter().map(|ty| self.known(ty)).collect::<Vec<_>>()),
+            Type::Tuple(types) => Value::tuple(types.iter().map(|ty| self.known_value(ty)).collect::<Vec<_>>()),
             Type::Dynamic => {
-                let ty = self.ty(Place { in_collection: true, ..Place::default() });
-                self.known(&ty)
+                let ty = self.ty(AttributeContext { in_collection: true, ..AttributeContext::default() });
+                self.known_value(&ty)
             }
         }
     }
@@ -169,78 +170,78 @@ impl Dice {
     }
 
     fn config(&mut self, block: &Block) -> Value {
-        let mut content = self.configured(&block.attributes);
+        let mut content = self.attribute_values(&block.attributes);
         for nested in &block.blocks {
-            let value = self.configured_blocks(nested);
+            let value = self.block_values(nested);
             content.push((nested.name.clone(), value));
         }
         Value::object(content)
     }
 
-    fn configured(&mut self, attributes: &[Attribute]) -> Vec<(Arc<str>, Value)> {
-        attributes.iter().map(|attribute| (attribute.name.clone(), self.configured_attribute(attribute))).collect()
+    fn attribute_values(&mut self, attributes: &[Attribute]) -> Vec<(Arc<str>, Value)> {
+        attributes.iter().map(|attribute| (attribute.name.clone(), self.attribute_value(attribute))).collect()
     }
 
-    fn configured_attribute(&mut self, attribute: &Attribute) -> Value {
+    fn attribute_value(&mut self, attribute: &Attribute) -> Value {
         let ty = attribute.implied_type();
         let only_computed = attribute.computed && !attribute.optional;
-        if only_computed || (!attribute.required && self.below(3) == 0) {
+        if only_computed || (!attribute.required && self.next_below(3) == 0) {
             return Value::null(ty);
         }
-        if self.below(8) == 0 {
-            let mut apart = Self { state: self.below(u64::from(u32::MAX)) + 1, reveals: true };
-            return if self.reveals { apart.set_attribute(attribute) } else { Value::unknown(ty) };
+        if self.next_below(8) == 0 {
+            let mut apart = Self { state: self.next_below(u64::from(u32::MAX)) + 1, reveals: true };
+            return if self.reveals { apart.known_attribute_value(attribute) } else { Value::unknown(ty) };
         }
-        self.set_attribute(attribute)
+        self.known_attribute_value(attribute)
     }
 
-    fn set_attribute(&mut self, attribute: &Attribute) -> Value {
+    fn known_attribute_value(&mut self, attribute: &Attribute) -> Value {
         match &attribute.ty {
-            AttributeType::Plain(ty) => self.known(ty),
+            AttributeType::Plain(ty) => self.known_value(ty),
             AttributeType::Nested(nested) => self.nested_objects(nested),
         }
     }
 
     fn nested_objects(&mut self, nested: &NestedObject) -> Value {
-        let count = self.below(3);
-        let mut object = || Value::object(self.configured(&nested.attributes));
-        collected(nested.nesting, nested.object_type(), count, &mut object)
+        let count = self.next_below(3);
+        let mut object = || Value::object(self.attribute_values(&nested.attributes));
+        collect_objects(nested.nesting, nested.object_type(), count, &mut object)
     }
 
-    fn configured_blocks(&mut self, nested: &NestedBlock) -> Value {
+    fn block_values(&mut self, nested: &NestedBlock) -> Value {
         let ty = nested.block.implied_type();
-        if nested.nesting == Nesting::Single && nested.min_items == 0 && self.below(2) == 0 {
+        if nested.nesting == Nesting::Single && nested.min_items == 0 && self.next_below(2) == 0 {
             return Value::null(ty);
         }
-        let count = nested.min_items + self.below(3);
+        let count = nested.min_items + self.next_below(3);
         let mut object = || self.config(&nested.block);
-        collected(nested.nesting, ty, count, &mut object)
+        collect_objects(nested.nesting, ty, count, &mut object)
     }
 }
 
 /// Makes everything inside of a nested attribute computed. Core takes objects that have other values for ones that a user
 /// configured and has now removed, so a provider that makes them up is asked to remove them with every plan.
-fn computed_inside(attribute: &mut Attribute) {
+fn make_nested_computed(attribute: &mut Attribute) {
     if let AttributeType::Nested(nested) = &mut attribute.ty {
         for inner in &mut nested.attributes {
             (inner.required, inner.write_only) = (false, false);
             (inner.optional, inner.computed) = (inner.optional || !inner.computed, true);
-            computed_inside(inner);
+            make_nested_computed(inner);
         }
     }
 }
 
 /// A configuration with a few parts taken out, or repeated where they are blocks, so that it may be none.
-fn damaged(dice: &mut Dice, value: &Value) -> Value {
+fn corrupt_config(dice: &mut Generator, value: &Value) -> Value {
     match value.kind() {
         ValueKind::Object(attributes) => {
             let attributes: Vec<_> =
-                attributes.iter().map(|(name, part)| (name.clone(), damaged(dice, part))).collect();
+                attributes.iter().map(|(name, part)| (name.clone(), corrupt_config(dice, part))).collect();
             Value::object(attributes)
         }
         ValueKind::List(ty, items) => {
-            let mut items: Vec<_> = items.iter().map(|item| damaged(dice, item)).collect();
-            match dice.below(6) {
+            let mut items: Vec<_> = items.iter().map(|item| corrupt_config(dice, item)).collect();
+            match dice.next_below(6) {
                 0 => items.clear(),
                 1 => items = items.iter().cycle().take(items.len() * 4).cloned().collect(),
                 _ => {}
@@ -248,20 +249,20 @@ fn damaged(dice: &mut Dice, value: &Value) -> Value {
             Value::list(ty.clone(), items)
         }
         ValueKind::Set(ty, items) => {
-            let items: Vec<_> = items.iter().map(|item| damaged(dice, item)).collect();
-            Value::set(ty.clone(), if dice.below(6) == 0 { Vec::new() } else { items })
+            let items: Vec<_> = items.iter().map(|item| corrupt_config(dice, item)).collect();
+            Value::set(ty.clone(), if dice.next_below(6) == 0 { Vec::new() } else { items })
         }
         ValueKind::Map(ty, entries) => {
-            let entries: Vec<_> = entries.iter().map(|(key, item)| (key.clone(), damaged(dice, item))).collect();
+            let entries: Vec<_> = entries.iter().map(|(key, item)| (key.clone(), corrupt_config(dice, item))).collect();
             Value::map(ty.clone(), entries)
         }
-        _ if dice.below(8) == 0 => Value::null(value.ty()),
+        _ if dice.next_below(8) == 0 => Value::null(value.ty()),
         _ => value.clone(),
     }
 }
 
 /// Objects in a nesting. In a set, equal ones fall together.
-fn collected(nesting: Nesting, ty: Type, count: u64, object: &mut dyn FnMut() -> Value) -> Value {
+fn collect_objects(nesting: Nesting, ty: Type, count: u64, object: &mut dyn FnMut() -> Value) -> Value {
     match nesting {
         Nesting::Single | Nesting::Group => object(),
         Nesting::List => Value::list(ty, (0..count).map(|_| object())),
@@ -271,17 +272,17 @@ fn collected(nesting: Nesting, ty: Type, count: u64, object: &mut dyn FnMut() ->
 }
 
 /// The value with everything known that was not.
-fn settled(value: &Value) -> Value {
+fn resolve_unknowns(value: &Value) -> Value {
     match value.kind() {
-        ValueKind::Unknown(ty, _) => Dice::new(7).known(ty),
-        ValueKind::List(ty, items) => Value::list(ty.clone(), items.iter().map(settled)),
-        ValueKind::Set(ty, items) => Value::set(ty.clone(), items.iter().map(settled).collect::<Vec<_>>()),
-        ValueKind::Tuple(items) => Value::tuple(items.iter().map(settled)),
+        ValueKind::Unknown(ty, _) => Generator::new(7).known_value(ty),
+        ValueKind::List(ty, items) => Value::list(ty.clone(), items.iter().map(resolve_unknowns)),
+        ValueKind::Set(ty, items) => Value::set(ty.clone(), items.iter().map(resolve_unknowns).collect::<Vec<_>>()),
+        ValueKind::Tuple(items) => Value::tuple(items.iter().map(resolve_unknowns)),
         ValueKind::Map(ty, entries) => {
-            Value::map(ty.clone(), entries.iter().map(|(key, value)| (key.clone(), settled(value))))
+            Value::map(ty.clone(), entries.iter().map(|(key, value)| (key.clone(), resolve_unknowns(value))))
         }
         ValueKind::Object(attributes) => {
-            Value::object(attributes.iter().map(|(name, value)| (name.clone(), settled(value))))
+            Value::object(attributes.iter().map(|(name, value)| (name.clone(), resolve_unknowns(value))))
         }
         _ => value.clone(),
     }
@@ -289,28 +290,28 @@ fn settled(value: &Value) -> Value {
 
 /// Whether there are sets of objects. Which prior element belongs to which configured one is a guess of core's that may be
 /// wrong, so what is computed in them may be computed again.
-fn object_sets(block: &Block) -> bool {
-    fn in_attributes(attributes: &[Attribute]) -> bool {
+fn has_object_sets(block: &Block) -> bool {
+    fn has_set_attribute(attributes: &[Attribute]) -> bool {
         attributes.iter().any(|attribute| match &attribute.ty {
             AttributeType::Plain(_) => false,
-            AttributeType::Nested(nested) => nested.nesting == Nesting::Set || in_attributes(&nested.attributes),
+            AttributeType::Nested(nested) => nested.nesting == Nesting::Set || has_set_attribute(&nested.attributes),
         })
     }
-    let in_blocks = |nested: &NestedBlock| nested.nesting == Nesting::Set || object_sets(&nested.block);
-    in_attributes(&block.attributes) || block.blocks.iter().any(in_blocks)
+    let in_blocks = |nested: &NestedBlock| nested.nesting == Nesting::Set || has_object_sets(&nested.block);
+    has_set_attribute(&block.attributes) || block.blocks.iter().any(in_blocks)
 }
 
 /// Fills in what is unknown and does nothing else.
-struct Filling(Schema);
+struct ResolvingResource(Schema);
 
 #[async_trait]
-impl ErasedResource for Filling {
+impl ErasedResource for ResolvingResource {
     fn schema(&self) -> Schema {
         self.0.clone()
     }
 
     async fn create(&self, _: &Context, request: Create<'_>) -> Outcome {
-        Outcome::of(settled(&request.planned))
+        Outcome::of(resolve_unknowns(&request.planned))
     }
 
     async fn read(&self, _: &Context, request: Read<'_>) -> Outcome {
@@ -318,7 +319,7 @@ impl ErasedResource for Filling {
     }
 
     async fn update(&self, _: &Context, request: Update<'_>) -> Outcome {
-        Outcome::of(settled(&request.planned))
+        Outcome::of(resolve_unknowns(&request.planned))
     }
 
     async fn delete(&self, _: &Context, _: Delete<'_>) -> Diagnostics {
@@ -327,9 +328,10 @@ impl ErasedResource for Filling {
 }
 
 /// Creation, a plan of nothing, a change, deletion.
-async fn life(mut dice: Dice) {
-    let schema = Schema { version: 0, block: dice.block(2, Place::default()) };
-    let provider = ProviderBuilder::new("random").resource("random_thing", Box::new(Filling(schema.clone()))).build();
+async fn run_lifecycle(mut dice: Generator) {
+    let schema = Schema { version: 0, block: dice.block(2, AttributeContext::default()) };
+    let provider =
+        ProviderBuilder::new("random").resource("random_thing", Box::new(ResolvingResource(schema.clone()))).build();
     let host = Host::start(Arc::new(provider.unwrap()), HostOptions::default()).await.unwrap();
     let resource = host.resource("random_thing", "x").unwrap();
     let mut state = None;
@@ -339,7 +341,7 @@ async fn life(mut dice: Dice) {
         let applied = resource.apply(&plan, &config).await.expect_some();
         let again = resource.plan(&config, Some(&applied)).await.expect_some();
         let write_only_replaces = again.action == Action::Replace;
-        let settles = again.action == Action::NoOp || write_only_replaces || object_sets(&schema.block);
+        let settles = again.action == Action::NoOp || write_only_replaces || has_object_sets(&schema.block);
         assert!(settles, "{:?}\n{:?}\n{config:?}", applied.value, again.after);
         state = resource.refresh(&applied).await.expect_ok();
     }
@@ -352,16 +354,16 @@ proptest! {
 
     #[test]
     fn validator_agrees_with_core(seed in 1..u64::MAX) {
-        let mut dice = Dice::new(seed);
-        let block = dice.block(2, Place::default());
+        let mut dice = Generator::new(seed);
+        let block = dice.block(2, AttributeContext::default());
         let config = dice.config(&block);
         prop_assert!(crate::validate::configuration(&block, &config).is_empty(), "{config:?}");
-        let config = damaged(&mut dice, &config);
+        let config = corrupt_config(&mut dice, &config);
         let core = conform_config(&block, &config).err().unwrap_or_default();
         let ours = crate::validate::configuration(&block, &config);
         prop_assert_eq!(core.is_empty(), ours.is_empty(), "{:?}\n{:?}\n{:?}", config, core, ours);
         // Core counts the elements of sets, and the validator names them.
-        if !object_sets(&block) {
+        if !has_object_sets(&block) {
             let core: BTreeSet<String> = core.iter().map(|problem| problem.path.to_string()).collect();
             let ours: BTreeSet<String> = ours.iter().map(|problem| problem.attribute.to_string()).collect();
             prop_assert_eq!(core, ours, "{:?}", config);
@@ -371,6 +373,6 @@ proptest! {
     #[test]
     fn lifecycle_satisfies_terraform_rules(seed in 1..u64::MAX) {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        runtime.block_on(life(Dice::new(seed)));
+        runtime.block_on(run_lifecycle(Generator::new(seed)));
     }
 }

@@ -20,27 +20,27 @@ use crate::{Context, Lifecycle, ProviderBuilder, blocking};
 
 /// Tracks the current and peak concurrency.
 #[derive(Default)]
-struct Busy {
+struct ConcurrencyCounter {
     now: AtomicUsize,
     most: AtomicUsize,
     release: CancellationToken,
 }
 
-struct Counting(Arc<Busy>);
+struct CountingResource(Arc<ConcurrencyCounter>);
 
 #[async_trait]
-impl ErasedResource for Counting {
+impl ErasedResource for CountingResource {
     fn schema(&self) -> Schema {
         schema()
     }
 
     async fn create(&self, _: &Context, request: Create<'_>) -> Outcome {
-        if does(&request.planned) == "fail" {
+        if behavior_of(&request.planned) == "fail" {
             let made = request.planned.with_attribute("id", Value::string("1"));
             let diagnostics = Diagnostic::error("half made", format!("because of {CANARY}")).into();
             return Outcome { state: Some(made), diagnostics };
         }
-        Outcome::of(done(&request.planned))
+        Outcome::of(with_id(&request.planned))
     }
 
     async fn read(&self, _: &Context, request: Read<'_>) -> Outcome {
@@ -60,10 +60,12 @@ impl ErasedResource for Counting {
     }
 }
 
-async fn most_at_once(ids: impl Iterator<Item = usize>) -> usize {
-    let busy = Arc::new(Busy::default());
-    let provider =
-        ProviderBuilder::new("test").resource("test_object", Box::new(Counting(Arc::clone(&busy)))).build().unwrap();
+async fn peak_concurrency(ids: impl Iterator<Item = usize>) -> usize {
+    let busy = Arc::new(ConcurrencyCounter::default());
+    let provider = ProviderBuilder::new("test")
+        .resource("test_object", Box::new(CountingResource(Arc::clone(&busy))))
+        .build()
+        .unwrap();
     let reads = ids.map(|id| {
         let current_state = object("x", Value::string(id.to_string())).into();
         let request = ReadResourceRequest { type_name: "test_object".into(), current_state, ..Default::default() };
@@ -82,8 +84,8 @@ async fn most_at_once(ids: impl Iterator<Item = usize>) -> usize {
 
 #[tokio::test]
 async fn serializes_operations_per_object() {
-    assert_eq!(most_at_once(0..1000).await, 1000);
-    assert_eq!(most_at_once([7, 7, 7].into_iter()).await, 1);
+    assert_eq!(peak_concurrency(0..1000).await, 1000);
+    assert_eq!(peak_concurrency([7, 7, 7].into_iter()).await, 1);
 }
 
 #[tokio::test]
@@ -102,12 +104,12 @@ async fn builds_large_schema_once() {
 async fn records_lifecycle_transitions() {
     let records = Arc::new(Lifecycle::default());
     let provider = ProviderBuilder::new("test")
-        .resource("test_object", Box::new(Counting(Arc::default())))
+        .resource("test_object", Box::new(CountingResource(Arc::default())))
         .lifecycle(Arc::clone(&records))
         .build()
         .unwrap();
     let null = || Value::null(schema().implied_type());
-    let lines = Arc::new(Transitions::default());
+    let lines = Arc::new(TransitionLog::default());
     let call = Call::new().with_log(Arc::clone(&lines) as Arc<dyn LogSink>);
     let apply = |prior: Value, planned: Value| {
         let request = ApplyResourceChangeRequest {
@@ -150,9 +152,9 @@ async fn records_lifecycle_transitions() {
 
 /// Collects lifecycle log lines.
 #[derive(Default)]
-struct Transitions(Mutex<Vec<String>>);
+struct TransitionLog(Mutex<Vec<String>>);
 
-impl LogSink for Transitions {
+impl LogSink for TransitionLog {
     fn enabled(&self, _: LogLevel) -> bool {
         true
     }
@@ -181,16 +183,16 @@ async fn stopped_action_still_completes() {
 }
 
 /// Blocks its thread until the test releases it.
-struct Blocking(Arc<Mutex<mpsc::Receiver<()>>>);
+struct BlockingDataSource(Arc<Mutex<mpsc::Receiver<()>>>);
 
 #[async_trait]
-impl ErasedDataSource for Blocking {
+impl ErasedDataSource for BlockingDataSource {
     fn schema(&self) -> Schema {
         schema()
     }
 
     async fn read(&self, _: &Context, config: Value) -> DataRead {
-        let word = does(&config);
+        let word = behavior_of(&config);
         let released = Arc::clone(&self.0);
         let work = move || match word.as_str() {
             "panic" => panic!("deliberate"),
@@ -198,7 +200,7 @@ impl ErasedDataSource for Blocking {
             _ => {}
         };
         match blocking(work).await {
-            Ok(()) => DataRead::of(done(&config)),
+            Ok(()) => DataRead::of(with_id(&config)),
             Err(diagnostic) => DataRead::failed(diagnostic),
         }
     }
@@ -207,7 +209,7 @@ impl ErasedDataSource for Blocking {
 #[tokio::test(flavor = "current_thread")]
 async fn blocking_code_does_not_delay_other_requests() {
     let (release, released) = mpsc::channel();
-    let lookup = Blocking(Arc::new(Mutex::new(released)));
+    let lookup = BlockingDataSource(Arc::new(Mutex::new(released)));
     let provider = ProviderBuilder::new("test").data_source("test_lookup", Box::new(lookup)).build().unwrap();
     let read = |word: &str| {
         let (type_name, config) = ("test_lookup".into(), config(word).into());

@@ -7,9 +7,9 @@ use denobridge_core::planning::same_value;
 use denobridge_core::provider::{Deferred, NO_UPDATE_KEY};
 use denobridge_core::schema::{IdentitySchema, Schema};
 
-use super::by_name::value_of;
-use super::history::Moved;
+use super::defaults::decode_stored;
 use super::planning::ModifyPlanRequest;
+use super::upgrades::Moved;
 use super::{Change, DeleteRequest, Planned, ReadRequest, Resource, Sought};
 use crate::context::Context;
 use crate::erased::{
@@ -20,17 +20,17 @@ use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::plan::{PlanEdit, PlanKind, PlanModifier};
 use crate::private::{PrivateData, UNFINISHED_KEY};
 use crate::schema::SchemaProblem;
-use crate::typed::digits::Given;
 use crate::typed::failure::{Failure, Incomplete};
 use crate::typed::identity::Identity;
+use crate::typed::precision::ExactValue;
 use crate::typed::private::{load, store};
-use crate::typed::values::{read, read_given, said, unless_failed, validated};
+use crate::typed::values::{decode_exact, decode_model, ok_or_report, to_diagnostics, validate_model};
 use crate::typed::{changes, parity};
 
 /// Adapts the typed component to its erased trait.
 pub(in crate::typed) struct Bridge<R>(pub R);
 
-type Erased = Result<Outcome, Diagnostics>;
+type ErasedResult = Result<Outcome, Diagnostics>;
 
 #[async_trait]
 impl<R: Resource> ErasedResource for Bridge<R> {
@@ -39,7 +39,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::disagreements::<R::Model>(component, schema)
+        parity::find_mismatches::<R::Model>(component, schema)
     }
 
     fn field_rules(&self) -> FieldRules {
@@ -55,7 +55,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        validated(config, |config| self.0.validate(context, config))
+        validate_model(config, |config| self.0.validate(context, config))
     }
 
     async fn defer(&self, context: &Context, value: Option<&Value>) -> Option<Deferred> {
@@ -72,15 +72,15 @@ impl<R: Resource> ErasedResource for Bridge<R> {
                 }
             }
         }
-        said(self.0.modify_plan(context, &mut ModifyPlanRequest::new(plan)).await)
+        to_diagnostics(self.0.modify_plan(context, &mut ModifyPlanRequest::new(plan)).await)
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
-        merge(self.created(context, request).await)
+        flatten_outcome(self.try_create(context, request).await)
     }
 
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
-        merge(self.found(context, request).await)
+        flatten_outcome(self.try_read(context, request).await)
     }
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
@@ -89,11 +89,11 @@ impl<R: Resource> ErasedResource for Bridge<R> {
             let detail = "Its creation failed, and its type cannot be updated. Run `pulumi up --replace URN`.";
             return Outcome::failed(Failure::new("The resource must be replaced", detail));
         }
-        merge(self.updated(context, request).await)
+        flatten_outcome(self.try_update(context, request).await)
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
-        self.deleted(context, request).await.unwrap_or_else(|diagnostics| diagnostics)
+        self.try_delete(context, request).await.unwrap_or_else(|diagnostics| diagnostics)
     }
 
     async fn import(&self, context: &Context, request: Import<'_>) -> Outcome {
@@ -101,7 +101,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
         let (mut private, mut warnings) = (R::Private::default(), Diagnostics::new());
         let sought = Sought { by: id, private: &mut private, warnings: &mut warnings };
         let found = self.0.import(context, sought).await;
-        settle::<R>(context, found.map_err(Into::into), warnings, &private, request.private)
+        finish_operation::<R>(context, found.map_err(Into::into), warnings, &private, request.private)
     }
 
     fn identity_schema(&self) -> Option<IdentitySchema> {
@@ -122,7 +122,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
         let (mut private, mut warnings) = (R::Private::default(), Diagnostics::new());
         let sought = Sought { by: identity, private: &mut private, warnings: &mut warnings };
         let found = self.0.import_by_identity(context, sought).await;
-        settle::<R>(context, found.map_err(Into::into), warnings, &private, request.private)
+        finish_operation::<R>(context, found.map_err(Into::into), warnings, &private, request.private)
     }
 
     async fn upgrade_identity(&self, context: &Context, request: UpgradeIdentity) -> Result<Value, Diagnostics> {
@@ -147,8 +147,8 @@ impl<R: Resource> ErasedResource for Bridge<R> {
                 format!("Moving from resource type {} to {} is not supported.", request.type_name, context.type_name());
             Err(Failure::new("Unable to move resource state", detail))
         };
-        let taken = self.0.moves().take_over(moved).unwrap_or_else(unknown);
-        outcome(taken)
+        let taken = self.0.moves().convert(moved).unwrap_or_else(unknown);
+        to_outcome(taken)
     }
 
     fn generates_config(&self) -> bool {
@@ -159,8 +159,8 @@ impl<R: Resource> ErasedResource for Bridge<R> {
         if !R::GENERATES_CONFIG {
             return Outcome::of(crate::plan::config_of(&self.schema().block, &state));
         }
-        match read("state", &state) {
-            Ok(state) => outcome(self.0.generate_config(context, state).await),
+        match decode_model("state", &state) {
+            Ok(state) => to_outcome(self.0.generate_config(context, state).await),
             Err(diagnostics) => Outcome::failed(diagnostics),
         }
     }
@@ -171,24 +171,24 @@ impl<R: Resource> ErasedResource for Bridge<R> {
 
     async fn upgrade(&self, context: &Context, request: Upgrade) -> Outcome {
         // Preserve the precision of numbers that both versions have.
-        let stored = value_of(request.state.clone(), &R::Model::ty()).ok();
-        let given = stored.and_then(|stored| Some(Given::to(&stored, &R::Model::from_value(&stored).ok()?)));
-        let upgraded = outcome(self.0.upgrade(context, request.version, request.state).await);
+        let stored = decode_stored(request.state.clone(), &R::Model::ty()).ok();
+        let given = stored.and_then(|stored| Some(ExactValue::new(&stored, &R::Model::from_value(&stored).ok()?)));
+        let upgraded = to_outcome(self.0.upgrade(context, request.version, request.state).await);
         match given {
-            Some(given) => completed(&given, upgraded),
+            Some(given) => restore_precision(&given, upgraded),
             None => upgraded,
         }
     }
 }
 
 impl<R: Resource> Bridge<R> {
-    async fn created(&self, context: &Context, request: Create<'_>) -> Erased {
+    async fn try_create(&self, context: &Context, request: Create<'_>) -> ErasedResult {
         let mut private = load(request.private, context.type_name())?;
         let mut warnings = Diagnostics::new();
-        let (state, given) = read_given("planned state", &request.planned)?;
+        let (state, given) = decode_exact("planned state", &request.planned)?;
         let plan = Planned {
             state,
-            config: read("configuration", &request.config)?,
+            config: decode_model("configuration", &request.config)?,
             private: &mut private,
             warnings: &mut warnings,
         };
@@ -196,61 +196,63 @@ impl<R: Resource> Bridge<R> {
         if outcome.as_ref().is_err_and(|incomplete| incomplete.state.is_some()) {
             request.private.set_flag(if R::UPDATES { UNFINISHED_KEY } else { NO_UPDATE_KEY });
         }
-        let made = settle::<R>(context, outcome, warnings, &private, request.private);
-        Ok(completed(&given, made))
+        let made = finish_operation::<R>(context, outcome, warnings, &private, request.private);
+        Ok(restore_precision(&given, made))
     }
 
-    async fn updated(&self, context: &Context, request: Update<'_>) -> Erased {
+    async fn try_update(&self, context: &Context, request: Update<'_>) -> ErasedResult {
         let mut private = load(request.private, context.type_name())?;
         let mut warnings = Diagnostics::new();
-        let (state, given) = read_given("planned state", &request.planned)?;
+        let (state, given) = decode_exact("planned state", &request.planned)?;
         let change = Change {
-            prior: read("prior state", &request.prior)?,
+            prior: decode_model("prior state", &request.prior)?,
             state,
-            config: read("configuration", &request.config)?,
+            config: decode_model("configuration", &request.config)?,
             private: &mut private,
             warnings: &mut warnings,
         };
         let outcome = self.0.update(context, change).await;
-        let mut made = completed(&given, settle::<R>(context, outcome, warnings, &private, request.private));
+        let mut made =
+            restore_precision(&given, finish_operation::<R>(context, outcome, warnings, &private, request.private));
         // Pulumi does not refresh before its next update, so it would never see the part of the change that was made.
         if made.state.is_none() && !context.call().cancellation().is_cancelled() {
-            let found =
-                merge(self.found(context, Read { state: request.prior.clone(), private: request.private }).await);
+            let found = flatten_outcome(
+                self.try_read(context, Read { state: request.prior.clone(), private: request.private }).await,
+            );
             let state = found.state.filter(|_| !found.diagnostics.has_errors());
             made.state = state.filter(|state| !same_value(state, &request.prior));
         }
         Ok(made)
     }
 
-    async fn found(&self, context: &Context, request: Read<'_>) -> Erased {
+    async fn try_read(&self, context: &Context, request: Read<'_>) -> ErasedResult {
         let mut private = load(request.private, context.type_name())?;
         let mut diagnostics = Diagnostics::new();
-        let (state, given) = read_given("state", &request.state)?;
+        let (state, given) = decode_exact("state", &request.state)?;
         let now = ReadRequest { state, private: &mut private, warnings: &mut diagnostics };
         let found = self.0.read(context, now).await;
-        let found = unless_failed(found, &mut diagnostics).flatten();
+        let found = ok_or_report(found, &mut diagnostics).flatten();
         diagnostics.extend(store(&private, request.private, context.type_name()).err());
         let found = Outcome { state: found.map(|state| state.to_value()), diagnostics };
-        Ok(completed(&given, found))
+        Ok(restore_precision(&given, found))
     }
 
-    async fn deleted(&self, context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostics> {
+    async fn try_delete(&self, context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostics> {
         let private = load(request.private, context.type_name())?;
         let mut diagnostics = Diagnostics::new();
         let gone = DeleteRequest {
-            prior: read("prior state", &request.prior)?,
+            prior: decode_model("prior state", &request.prior)?,
             private: &private,
             warnings: &mut diagnostics,
         };
         let deleted = self.0.delete(context, gone).await;
-        diagnostics.extend(said(deleted));
+        diagnostics.extend(to_diagnostics(deleted));
         Ok(diagnostics)
     }
 }
 
 /// Converts a result and stores the private state, even after a failure.
-fn settle<R: Resource>(
+fn finish_operation<R: Resource>(
     context: &Context,
     outcome: Result<R::Model, Incomplete<R::Model>>,
     mut diagnostics: Diagnostics,
@@ -269,18 +271,18 @@ fn settle<R: Resource>(
 }
 
 /// Restores the precision of numbers in an outcome.
-fn completed(given: &Given, outcome: Outcome) -> Outcome {
-    Outcome { state: outcome.state.map(|state| given.complete(state)), ..outcome }
+fn restore_precision(given: &ExactValue, outcome: Outcome) -> Outcome {
+    Outcome { state: outcome.state.map(|state| given.restore(state)), ..outcome }
 }
 
 /// Converts a result that has no private state.
-fn outcome<M: Model>(result: Result<M, Failure>) -> Outcome {
+fn to_outcome<M: Model>(result: Result<M, Failure>) -> Outcome {
     match result {
         Ok(state) => Outcome::of(state.to_value()),
         Err(failure) => Outcome::failed(failure),
     }
 }
 
-fn merge(outcome: Erased) -> Outcome {
+fn flatten_outcome(outcome: ErasedResult) -> Outcome {
     outcome.unwrap_or_else(Outcome::failed)
 }

@@ -1,11 +1,11 @@
 //! Typed managed resources.
 
 mod bridge;
-mod by_name;
-mod history;
+pub(super) mod compat;
+mod defaults;
 mod planning;
-pub(super) mod released;
 mod requests;
+mod upgrades;
 
 use std::future::Future;
 use std::time::Duration;
@@ -21,10 +21,10 @@ use crate::model::Model;
 use crate::plan::PlanModifier;
 
 pub(super) use bridge::Bridge;
-pub use history::{Moved, Moves, Upgrades};
+use compat::{Change, Planned, Sought};
 pub use planning::ModifyPlanRequest;
-use released::{Change, Planned, Sought};
 pub use requests::{CreateRequest, DeleteRequest, ImportByIdentityRequest, ImportRequest, ReadRequest, UpdateRequest};
+pub use upgrades::{Moved, Moves, Upgrades};
 
 /// A managed resource. Only `create`, `read` and `delete` are required.
 ///
@@ -159,7 +159,8 @@ pub trait Resource: Sized + Send + Sync + 'static {
     /// [`Resource::create`]. If a `#[resource]` omits this method, every change forces replacement.
     ///
     /// # Errors
-    /// An error preserves the prior state. Use [`Failure::with_partial_state`] to record a partial update.
+    /// After an error, the framework calls [`Resource::read`] and stores its result. To store another state, use
+    /// [`Failure::with_partial_state`].
     fn update(
         &self,
         context: &Context,
@@ -195,7 +196,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         context: &Context,
         request: Sought<'_, Self, &str>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let imported = by_name::imported_by_id(&self.schema(), context.type_name(), request.by);
+        let imported = defaults::state_from_id(&self.schema(), context.type_name(), request.by);
         async { imported }
     }
 
@@ -210,7 +211,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         context: &Context,
         request: Sought<'_, Self, Self::Identity>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let imported = by_name::imported_by_identity(&self.schema(), context.type_name(), &request.by.to_identity());
+        let imported = defaults::state_from_identity(&self.schema(), context.type_name(), &request.by.to_identity());
         async { imported }
     }
 
@@ -232,7 +233,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         version: i64,
         identity: serde_json::Value,
     ) -> impl Future<Output = Result<Self::Identity, Failure>> + Send {
-        let upgraded = by_name::upgraded_identity::<Self>(context.type_name(), version, identity);
+        let upgraded = defaults::upgrade_identity::<Self>(context.type_name(), version, identity);
         async { upgraded }
     }
 
@@ -253,7 +254,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         version: i64,
         state: serde_json::Value,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let upgraded = by_name::upgraded(&self.schema(), context.type_name(), version, state);
+        let upgraded = defaults::upgrade_state(&self.schema(), context.type_name(), version, state);
         async { upgraded }
     }
 

@@ -7,8 +7,8 @@ use denobridge_core::cty::{Path, Value};
 use crate::model::{Model, ModelError, ModelValue, Tf, ToValue, support};
 use crate::plan::{PlanEdit, PlanKind};
 use crate::typed::diff::{FieldChange, changes};
-use crate::typed::digits::Given;
 use crate::typed::failure::Failure;
+use crate::typed::precision::ExactValue;
 
 /// The plan passed to [`super::Resource::modify_plan`]. Defaults, unknown values and plan modifiers are already
 /// applied.
@@ -33,7 +33,7 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     /// # Errors
     /// Fails if the model cannot represent an unknown value.
     pub fn config(&self) -> Result<Option<M>, ModelError> {
-        read(self.edit.config())
+        decode_optional(self.edit.config())
     }
 
     /// Returns the prior state, or `None` for a create.
@@ -41,7 +41,7 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     /// # Errors
     /// Fails if the model cannot represent a value, such as a null left by an import.
     pub fn prior(&self) -> Result<Option<M>, ModelError> {
-        read(self.edit.prior())
+        decode_optional(self.edit.prior())
     }
 
     /// Returns the planned state, or `None` for a delete.
@@ -49,7 +49,7 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     /// # Errors
     /// See [`ModifyPlanRequest::config`].
     pub fn plan(&self) -> Result<Option<M>, ModelError> {
-        read(self.edit.planned())
+        decode_optional(self.edit.planned())
     }
 
     #[doc(hidden)]
@@ -90,7 +90,7 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
             Some(wanted) if value.ty().conforms_to(wanted) => {
                 // Restore numbers that were rounded by the model.
                 let value = match self.plan() {
-                    Ok(Some(state)) => Given::to(self.edit.planned(), &state).complete_attribute(attribute, value),
+                    Ok(Some(state)) => ExactValue::new(self.edit.planned(), &state).restore_attribute(attribute, value),
                     _ => value,
                 };
                 self.edit.set(attribute, value);
@@ -137,6 +137,6 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     }
 }
 
-fn read<M: Model>(value: &Value) -> Result<Option<M>, ModelError> {
+fn decode_optional<M: Model>(value: &Value) -> Result<Option<M>, ModelError> {
     if value.is_null() { Ok(None) } else { M::from_value(value).map(Some) }
 }

@@ -3,7 +3,7 @@
 use denobridge_core::Diagnostics;
 
 use super::Resource;
-use super::released::{Change, Planned, Sought};
+use super::compat::{Change, Planned, Sought};
 
 /// The request for [`Resource::create`].
 #[non_exhaustive]

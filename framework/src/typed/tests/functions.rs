@@ -38,7 +38,7 @@ fn provider() -> impl Provider {
     builder.add_function::<parsed>().build().unwrap()
 }
 
-async fn called(name: &str, arguments: &[Value]) -> Result<Value, (Option<i64>, String)> {
+async fn call_function(name: &str, arguments: &[Value]) -> Result<Value, (Option<i64>, String)> {
     let arguments = arguments.iter().cloned().map(DynamicValue::from).collect();
     let request = CallFunctionRequest { name: name.into(), arguments };
     let response = provider().call_function(&Call::new(), request).await.unwrap();
@@ -69,17 +69,17 @@ fn derives_signature_from_rust_function() {
 #[tokio::test]
 async fn converts_arguments_and_results() {
     let text = Value::string;
-    let joined = called("join_words", &[text("-"), text("a"), Value::null(Type::String), text("b")]).await;
+    let joined = call_function("join_words", &[text("-"), text("a"), Value::null(Type::String), text("b")]).await;
     assert_eq!(joined, Ok(text("a-b")));
-    let refused = called("join_words", &[text("long")]).await;
+    let refused = call_function("join_words", &[text("long")]).await;
     assert_eq!(refused, Err((Some(0), "The separator is too long.".to_owned())));
-    assert_eq!(called("is_known", &[Value::unknown(Type::Number)]).await, Ok(Value::bool(false)));
-    let (argument, reason) = called("is_known", &[text("1.5").clone()]).await.unwrap_err();
+    assert_eq!(call_function("is_known", &[Value::unknown(Type::Number)]).await, Ok(Value::bool(false)));
+    let (argument, reason) = call_function("is_known", &[text("1.5").clone()]).await.unwrap_err();
     assert_eq!(argument, Some(0), "{reason}");
-    let (argument, reason) = called("is_known", &[Value::number(half())]).await.unwrap_err();
+    let (argument, reason) = call_function("is_known", &[Value::number(half())]).await.unwrap_err();
     assert_eq!((argument, &*reason), (Some(0), "Invalid argument: an integer is required."));
-    assert_eq!(called("parsed", &[text("12")]).await, Ok(Value::number(12)));
-    assert_eq!(called("parsed", &[text("x")]).await, Err((None, "invalid digit found in string".to_owned())));
+    assert_eq!(call_function("parsed", &[text("12")]).await, Ok(Value::number(12)));
+    assert_eq!(call_function("parsed", &[text("x")]).await, Err((None, "invalid digit found in string".to_owned())));
 }
 
 fn half() -> Number {

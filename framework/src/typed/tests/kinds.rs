@@ -1,6 +1,6 @@
 //! Tests the requests and results of typed components other than resources and functions.
 
-mod life;
+mod lifecycle;
 mod parity;
 
 use std::collections::BTreeMap;
@@ -24,11 +24,11 @@ struct User {
     home: Tf<String>,
 }
 
-fn named(name: &str) -> Value {
+fn named_config(name: &str) -> Value {
     Value::object([("name", Value::string(name))])
 }
 
-fn refuse(name: &str) -> Result<(), Failure> {
+fn validate_name(name: &str) -> Result<(), Failure> {
     if name == "bad" {
         return Err(Failure::new("No such name", "Choose another.").at(Path::root().attribute("name")));
     }
@@ -36,7 +36,7 @@ fn refuse(name: &str) -> Result<(), Failure> {
 }
 
 /// Does what the name says, and warns of nothing when it is "quiet".
-fn work(name: &str, warnings: &mut Diagnostics) -> Result<(), Failure> {
+fn run_handler(name: &str, warnings: &mut Diagnostics) -> Result<(), Failure> {
     match name {
         "fail" => return Err(std::io::Error::other("the disk is on fire").into()),
         "warn" => warnings.push(Diagnostic::warning("Slow", "It took long.")),
@@ -77,7 +77,7 @@ impl Capability for Remote {
 }
 
 #[derive(Model)]
-struct Own {
+struct ProviderSettings {
     prefix: Option<String>,
 }
 
@@ -87,7 +87,7 @@ impl DataSource for Users {
     type Model = User;
 
     fn validate(&self, _: &Context, config: &User) -> Result<(), Failure> {
-        refuse(&config.name)
+        validate_name(&config.name)
     }
 
     async fn defer(&self, _: &Context, config: &User) -> Option<Deferred> {
@@ -95,7 +95,7 @@ impl DataSource for Users {
     }
 
     async fn read(&self, context: &Context, asked: Asked<'_, User>) -> Result<User, Failure> {
-        work(&asked.config.name, asked.warnings)?;
+        run_handler(&asked.config.name, asked.warnings)?;
         let directory = context.data::<Directory>()?;
         let home = directory.endpoint.clone().unwrap_or_default() + "/" + &asked.config.name;
         Ok(User { home: home.into(), ..asked.config })
@@ -111,7 +111,7 @@ impl EphemeralResource for Logins {
     type Private = u32;
 
     fn validate(&self, _: &Context, config: &User) -> Result<(), Failure> {
-        refuse(&config.name)
+        validate_name(&config.name)
     }
 
     async fn defer(&self, _: &Context, config: &User) -> Option<Deferred> {
@@ -119,7 +119,7 @@ impl EphemeralResource for Logins {
     }
 
     async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<User, Failure> {
-        work(&opening.config.name, opening.warnings)?;
+        run_handler(&opening.config.name, opening.warnings)?;
         if opening.config.name != "short" {
             *opening.renew_at = Some(SystemTime::UNIX_EPOCH + Duration::from_secs(60));
         }
@@ -146,23 +146,23 @@ impl EphemeralResource for Logins {
 struct Greeting;
 
 #[derive(Model)]
-struct Greeted {
+struct GreetingConfig {
     #[tf(required)]
     name: String,
 }
 
 impl Action for Greeting {
-    type Config = Greeted;
+    type Config = GreetingConfig;
 
-    fn validate(&self, _: &Context, config: &Greeted) -> Result<(), Failure> {
-        refuse(&config.name)
+    fn validate(&self, _: &Context, config: &GreetingConfig) -> Result<(), Failure> {
+        validate_name(&config.name)
     }
 
-    async fn defer(&self, _: &Context, config: &Greeted) -> bool {
+    async fn defer(&self, _: &Context, config: &GreetingConfig) -> bool {
         config.name == "later"
     }
 
-    async fn plan(&self, _: &Context, asked: Asked<'_, Greeted>) -> Result<(), Failure> {
+    async fn plan(&self, _: &Context, asked: Asked<'_, GreetingConfig>) -> Result<(), Failure> {
         if asked.config.name == "nobody" {
             return Err(Failure::new("Nobody is there", "Invite somebody."));
         }
@@ -170,10 +170,10 @@ impl Action for Greeting {
         Ok(())
     }
 
-    async fn invoke(&self, _: &Context, run: Invocation<'_, Greeted>) -> Result<(), Failure> {
+    async fn invoke(&self, _: &Context, run: Invocation<'_, GreetingConfig>) -> Result<(), Failure> {
         run.progress.report("hello");
         run.progress.report(run.config.name.clone());
-        work(&run.config.name, run.warnings)
+        run_handler(&run.config.name, run.warnings)
     }
 }
 
@@ -205,14 +205,14 @@ impl Resource for Homes {
 }
 
 impl ListResource for Homes {
-    type Config = Greeted;
+    type Config = GreetingConfig;
     type Resource = Homes;
 
-    fn validate(&self, _: &Context, config: &Greeted) -> Result<(), Failure> {
-        refuse(&config.name)
+    fn validate(&self, _: &Context, config: &GreetingConfig) -> Result<(), Failure> {
+        validate_name(&config.name)
     }
 
-    async fn list(&self, _: &Context, search: Search<'_, Greeted, Homes>) -> Result<(), Failure> {
+    async fn list(&self, _: &Context, search: Search<'_, GreetingConfig, Homes>) -> Result<(), Failure> {
         for number in 0..4 {
             let name = format!("{}{number} of {}", search.config.name, search.limit);
             let find = Find::new(HomeIdentity { name: name.clone().into() }, format!("home {number}"));
@@ -222,25 +222,25 @@ impl ListResource for Homes {
                 return Ok(());
             }
         }
-        work(&search.config.name, search.warnings)
+        run_handler(&search.config.name, search.warnings)
     }
 }
 
 /// States in memory, once it is configured; locked states are those whose names are in `locks`.
-struct Drawer {
+struct MemoryStore {
     states: Mutex<BTreeMap<String, Bytes>>,
     locks: Mutex<BTreeMap<String, String>>,
 }
 
-impl StateStore for Drawer {
-    type Config = Greeted;
+impl StateStore for MemoryStore {
+    type Config = GreetingConfig;
 
-    fn validate(_: &Context, config: &Greeted) -> Result<(), Failure> {
-        refuse(&config.name)
+    fn validate(_: &Context, config: &GreetingConfig) -> Result<(), Failure> {
+        validate_name(&config.name)
     }
 
-    async fn configure(_: &Context, asked: Asked<'_, Greeted>) -> Result<Self, Failure> {
-        work(&asked.config.name, asked.warnings)?;
+    async fn configure(_: &Context, asked: Asked<'_, GreetingConfig>) -> Result<Self, Failure> {
+        run_handler(&asked.config.name, asked.warnings)?;
         Ok(Self { states: Mutex::default(), locks: Mutex::default() })
     }
 
@@ -286,7 +286,7 @@ impl StateStore for Drawer {
 
 fn provider() -> impl Provider {
     ProviderBuilder::new("test")
-        .configured_by(|given: Configuration<Own>| async move {
+        .configured_by(|given: Configuration<ProviderSettings>| async move {
             let settings = given.settings::<Remote>()?;
             let endpoint = settings.endpoint.map(|endpoint| endpoint + &given.config.prefix.unwrap_or_default());
             Ok(Directory { endpoint })
@@ -297,7 +297,7 @@ fn provider() -> impl Provider {
         .add_action("test_greeting", Greeting)
         .add_resource("test_home", Homes)
         .add_list_resource("test_home", Homes)
-        .add_state_store::<Drawer>("test_drawer")
+        .add_state_store::<MemoryStore>("test_drawer")
         .build()
         .unwrap()
 }

@@ -75,7 +75,7 @@ impl Origins {
     }
 
     /// The value, if only one is possible with the defaults of [`Self::variables`].
-    pub fn only(&self) -> Option<&Json> {
+    pub fn single_value(&self) -> Option<&Json> {
         self.constants.first().filter(|first| self.is_closed() && self.constants.iter().all(|it| it == *first))
     }
 
@@ -100,21 +100,21 @@ impl<'c> Tracer<'c> {
             self.configuration.block(&address.module, &format!("{}.{}", address.type_name, address.resource.name));
         let mut trace = Trace::new(self);
         let instance = block.map(|block| (block, address.resource.key.clone()));
-        trace.block(&Scope { instance, ..Scope::of(address.module.clone()) }, block, path);
+        trace.visit_block(&Scope { instance, ..Scope::for_module(address.module.clone()) }, block, path);
         trace.found
     }
 
     /// The origins of an expression in a module.
     pub fn expression(self, module: &Module, expression: &'c Expression, path: &[Selector]) -> Origins {
         let mut trace = Trace::new(self);
-        trace.visit(&Scope::of(module.clone()), expression, path);
+        trace.visit(&Scope::for_module(module.clone()), expression, path);
         trace.found
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::trace::joined;
+    use super::trace::join_path;
     use super::*;
     use crate::Flavor;
 
@@ -149,10 +149,10 @@ mod tests {
         std::fs::write(folder.path().join("main.tf"), root).unwrap();
         let configuration = Configuration::read(folder.path(), Flavor::Terraform).unwrap();
         let tracer = Tracer { configuration: &configuration, assigned: &HashSet::new() };
-        tracer.resource(&Address::parse(r#"t.traced["k"]"#).unwrap(), &joined([Selector::Name("a".into())], path))
+        tracer.resource(&Address::parse(r#"t.traced["k"]"#).unwrap(), &join_path([Selector::Name("a".into())], path))
     }
 
-    fn listed(references: &[Reference]) -> Vec<String> {
+    fn format_references(references: &[Reference]) -> Vec<String> {
         let name =
             |selector: &Selector| if let Selector::Name(name) = selector { format!(".{name}") } else { String::new() };
         references.iter().map(|it| it.resource.to_string() + &it.path.iter().map(name).collect::<String>()).collect()
@@ -167,7 +167,7 @@ mod tests {
             ("a = t.counted.*.id[1]", "t.counted[1].id"),
             ("a = lookup({ x = t.single.x, y = t.single.y }, \"y\", null)", "t.single.y"),
         ] {
-            assert_eq!(listed(&trace(body, &[]).references), [expected], "{body}");
+            assert_eq!(format_references(&trace(body, &[]).references), [expected], "{body}");
         }
     }
 
@@ -175,21 +175,24 @@ mod tests {
     fn follows_paths_into_blocks() {
         let body = "dynamic a {\n for_each = t.counted\n content {\n x = a.value.id\n y = \"id\"\n}\n}";
         let field = |name: &str| trace(body, &[Selector::Element, Selector::Name(name.into())]);
-        assert_eq!(listed(&field("x").references), ["t.counted.id"]);
-        assert_eq!(field("y").only(), Some(&json!("id")));
-        assert_eq!(field("z").only(), Some(&Json::Null));
+        assert_eq!(format_references(&field("x").references), ["t.counted.id"]);
+        assert_eq!(field("y").single_value(), Some(&json!("id")));
+        assert_eq!(field("z").single_value(), Some(&Json::Null));
     }
 
     #[test]
     fn finds_parts_of_computed_values() {
         let origins = trace("a = upper(data.t.document.json)", &[]);
-        assert_eq!((listed(&origins.parts), origins.fragments), (vec!["t.single.arn".into()], vec!["/*".into()]));
+        assert_eq!(
+            (format_references(&origins.parts), origins.fragments),
+            (vec!["t.single.arn".into()], vec!["/*".into()])
+        );
         assert!(origins.is_open && origins.reads_data && origins.references.is_empty());
     }
 
     #[test]
     fn finds_possible_constants() {
-        assert_eq!(trace("a = module.m.unset", &[]).only(), Some(&Json::Null));
+        assert_eq!(trace("a = module.m.unset", &[]).single_value(), Some(&Json::Null));
         assert_eq!(trace("a = module.m.rules[1].mode", &[]).constants, [Json::Null, json!("a")]);
         let overridable = trace("a = var.given == null ? 1 : 2", &[]);
         assert_eq!((overridable.constants.len(), overridable.variables.len()), (2, 1));

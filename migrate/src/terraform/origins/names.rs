@@ -5,11 +5,11 @@ use std::rc::Rc;
 use hcl_edit::expr::{Expression, ForExpr, ObjectKey};
 use serde_json::Value as Json;
 
-use super::trace::{Trace, joined, split};
+use super::trace::{Trace, join_path, split_path};
 use super::{Reference, Selector};
 use crate::address::{Address, Key, Module, Step};
 use crate::terraform::configuration::Block;
-use crate::terraform::syntax::without_interpolation;
+use crate::terraform::syntax::strip_interpolation;
 
 /// The names that an expression can use.
 #[derive(Clone)]
@@ -22,14 +22,14 @@ pub(super) struct Scope<'c> {
 }
 
 impl Scope<'_> {
-    pub fn of(module: Module) -> Self {
+    pub fn for_module(module: Module) -> Self {
         Self { module, instance: None, iteration: None }
     }
 }
 
 /// Takes the instance key of a block from the start of a path.
 fn instance_key<'p>(block: &Block, path: &'p [Selector]) -> (Option<Key>, &'p [Selector]) {
-    match split(path) {
+    match split_path(path) {
         Some((Selector::Name(_), _)) if !block.is_repeated() => (None, path),
         Some((Selector::Name(name), rest)) if block.has("for_each") => (Some(Key::Name(name.clone())), rest),
         Some((Selector::Index(index), rest)) if block.has("count") => (Some(Key::Index(*index)), rest),
@@ -39,7 +39,7 @@ fn instance_key<'p>(block: &Block, path: &'p [Selector]) -> (Option<Key>, &'p [S
 }
 
 impl<'c> Trace<'c> {
-    pub fn name(&mut self, scope: &Scope<'c>, root: &str, path: &[Selector]) {
+    pub fn visit_name(&mut self, scope: &Scope<'c>, root: &str, path: &[Selector]) {
         let mut iterations =
             std::iter::successors(scope.iteration.as_deref(), |(.., outer)| outer.iteration.as_deref());
         let binds = |iteration: &ForExpr| {
@@ -47,48 +47,58 @@ impl<'c> Trace<'c> {
         };
         if let Some((iteration, selected, outer)) = iterations.find(|(iteration, ..)| binds(iteration)) {
             return match iteration.intro.value_var.as_str() == root {
-                true => self.visit(outer, &iteration.intro.collection_expr, &joined([selected.clone()], path)),
-                false => self.constant(None, path),
+                true => self.visit(outer, &iteration.intro.collection_expr, &join_path([selected.clone()], path)),
+                false => self.record_constant(None, path),
             };
         }
-        let [Selector::Name(name), path @ ..] = path else { return self.constant(None, path) };
+        let [Selector::Name(name), path @ ..] = path else { return self.record_constant(None, path) };
         let key = scope.instance.as_ref().and_then(|(_, key)| key.clone());
         match (root, name.as_str(), path) {
             ("var", ..) => {
-                let Some(variable) = self.find(scope, &format!("var.{name}")) else { return self.constant(None, path) };
-                self.with_sensitivity(variable.is_sensitive(), |trace| trace.variable(scope, name, variable, path));
+                let Some(variable) = self.find(scope, &format!("var.{name}")) else {
+                    return self.record_constant(None, path);
+                };
+                self.with_sensitivity(variable.is_sensitive(), |trace| {
+                    trace.visit_variable(scope, name, variable, path)
+                });
             }
             ("local", ..) => {
-                let path = joined([Selector::Name(name.clone())], path);
-                self.block(&Scope::of(scope.module.clone()), self.find(scope, "local"), &path);
+                let path = join_path([Selector::Name(name.clone())], path);
+                self.visit_block(&Scope::for_module(scope.module.clone()), self.find(scope, "local"), &path);
             }
-            ("each", "key", _) | ("count", "index", _) => self.constant(key.map(Json::from), path),
+            ("each", "key", _) | ("count", "index", _) => self.record_constant(key.map(Json::from), path),
             ("each", "value", _) => {
                 let selected = if let Some(Key::Name(key)) = key { Selector::Name(key) } else { Selector::Any };
-                let path = joined([Selector::Name("for_each".to_owned()), selected], path);
-                self.block(&Scope::of(scope.module.clone()), scope.instance.as_ref().map(|(block, _)| *block), &path);
+                let path = join_path([Selector::Name("for_each".to_owned()), selected], path);
+                self.visit_block(
+                    &Scope::for_module(scope.module.clone()),
+                    scope.instance.as_ref().map(|(block, _)| *block),
+                    &path,
+                );
             }
-            ("module", ..) => self.output(scope, name, path),
+            ("module", ..) => self.visit_output(scope, name, path),
             ("data" | "ephemeral", _, [Selector::Name(label), path @ ..]) => {
                 let block = self.find(scope, &format!("{root}.{name}.{label}"));
                 let instance = block.map(|block| (block, instance_key(block, path).0));
                 self.found.data.insert(format!("{}{root}.{name}.{label}", scope.module.without_keys()));
                 (self.found.reads_data, self.found.reads_state) = (true, true);
-                let scope = Scope { instance, ..Scope::of(scope.module.clone()) };
-                self.computed(|trace| trace.block(&scope, block, &[Selector::Everything]));
+                let scope = Scope { instance, ..Scope::for_module(scope.module.clone()) };
+                self.record_computed(|trace| trace.visit_block(&scope, block, &[Selector::Everything]));
             }
             _ => {
-                let Some(block) = self.find(scope, &format!("{root}.{name}")) else { return self.constant(None, path) };
+                let Some(block) = self.find(scope, &format!("{root}.{name}")) else {
+                    return self.record_constant(None, path);
+                };
                 let (key, path) = instance_key(block, path);
                 if let ("terraform_data", [Selector::Name(name), rest @ ..]) = (root, path)
                     && matches!(name.as_str(), "input" | "output")
                 {
                     // This resource does not move, and only passes its input on.
-                    let scope = Scope { instance: Some((block, key)), ..Scope::of(scope.module.clone()) };
+                    let scope = Scope { instance: Some((block, key)), ..Scope::for_module(scope.module.clone()) };
                     self.found.reads_state = true;
-                    self.argument(&scope, block, "input", rest);
+                    self.visit_argument(&scope, block, "input", rest);
                     // `ignore_changes` can keep an older input.
-                    return self.constant(None, &[]);
+                    return self.record_constant(None, &[]);
                 }
                 let resource = Step { name: name.clone(), key };
                 let resource = Address { module: scope.module.clone(), type_name: root.to_owned(), resource };
@@ -98,17 +108,19 @@ impl<'c> Trace<'c> {
         }
     }
 
-    fn variable(&mut self, scope: &Scope<'c>, name: &str, variable: &'c Block, path: &[Selector]) {
+    fn visit_variable(&mut self, scope: &Scope<'c>, name: &str, variable: &'c Block, path: &[Selector]) {
         let is_set =
             matches!(variable.argument("type"), Some(Expression::FuncCall(ty)) if ty.name.name.as_str() == "set");
         // `for_each` selects an element of a set by its value.
-        let path = &split(path).filter(|_| is_set).map_or(path.to_vec(), |(_, rest)| joined([Selector::Element], rest));
+        let path = &split_path(path)
+            .filter(|_| is_set)
+            .map_or(path.to_vec(), |(_, rest)| join_path([Selector::Element], rest));
         let mut has_default = variable.has("default");
         if let Some((step, parent)) = scope.module.0.split_last() {
-            let mut caller = Scope::of(Module(parent.to_vec()));
+            let mut caller = Scope::for_module(Module(parent.to_vec()));
             if let Some(call) = self.find(&caller, &format!("module.{}", step.name)).filter(|call| call.has(name)) {
                 caller.instance = Some((call, step.key.clone()));
-                self.argument(&caller, call, name, path);
+                self.visit_argument(&caller, call, name, path);
                 has_default &= variable.body["nullable"] == false;
             }
         } else {
@@ -117,47 +129,49 @@ impl<'c> Trace<'c> {
             self.found.is_open |= !has_default || self.tracer.assigned.contains(name);
         }
         if has_default {
-            self.argument(scope, variable, "default", path);
+            self.visit_argument(scope, variable, "default", path);
         }
         match variable.argument("type") {
             // JSON syntax writes a type as a string.
-            Some(Expression::String(ty)) => self.found.is_open |= without_interpolation(ty).contains("optional"),
-            Some(ty) => self.optional_defaults(scope, ty, path),
+            Some(Expression::String(ty)) => self.found.is_open |= strip_interpolation(ty).contains("optional"),
+            Some(ty) => self.visit_optional_defaults(scope, ty, path),
             None => {}
         }
     }
 
     /// Adds the defaults of a type constraint's optional attributes.
-    fn optional_defaults(&mut self, scope: &Scope<'c>, ty: &'c Expression, path: &[Selector]) {
+    fn visit_optional_defaults(&mut self, scope: &Scope<'c>, ty: &'c Expression, path: &[Selector]) {
         let Expression::FuncCall(call) = ty else { return };
         let arguments: Vec<_> = call.args.iter().collect();
-        match (call.name.name.as_str(), arguments.as_slice(), split(path)) {
+        match (call.name.name.as_str(), arguments.as_slice(), split_path(path)) {
             ("optional", [inner, default @ ..], _) => {
                 default.iter().for_each(|default| self.visit(scope, default, path));
-                self.optional_defaults(scope, inner, path);
+                self.visit_optional_defaults(scope, inner, path);
             }
             ("object", [Expression::Object(attributes)], Some((selector, rest))) => {
                 for (key, attribute) in attributes {
                     let is_other =
                         matches!((key, selector), (ObjectKey::Ident(a), Selector::Name(b)) if a.as_str() != b);
                     if !is_other {
-                        self.optional_defaults(scope, attribute.expr(), rest);
+                        self.visit_optional_defaults(scope, attribute.expr(), rest);
                     }
                 }
             }
-            ("list" | "map" | "set", [element], Some((_, rest))) => self.optional_defaults(scope, element, rest),
+            ("list" | "map" | "set", [element], Some((_, rest))) => self.visit_optional_defaults(scope, element, rest),
             _ => {}
         }
     }
 
-    fn output(&mut self, scope: &Scope<'c>, name: &str, path: &[Selector]) {
-        let Some(call) = self.find(scope, &format!("module.{name}")) else { return self.constant(None, path) };
+    fn visit_output(&mut self, scope: &Scope<'c>, name: &str, path: &[Selector]) {
+        let Some(call) = self.find(scope, &format!("module.{name}")) else { return self.record_constant(None, path) };
         let (key, path) = instance_key(call, path);
-        let mut child = Scope::of(scope.module.clone());
+        let mut child = Scope::for_module(scope.module.clone());
         child.module.0.push(Step { name: name.to_owned(), key });
-        let [Selector::Name(output), path @ ..] = path else { return self.constant(None, path) };
+        let [Selector::Name(output), path @ ..] = path else { return self.record_constant(None, path) };
         let output = self.find(&child, &format!("output.{output}"));
-        let path = joined([Selector::Name("value".to_owned())], path);
-        self.with_sensitivity(output.is_some_and(Block::is_sensitive), |trace| trace.block(&child, output, &path));
+        let path = join_path([Selector::Name("value".to_owned())], path);
+        self.with_sensitivity(output.is_some_and(Block::is_sensitive), |trace| {
+            trace.visit_block(&child, output, &path)
+        });
     }
 }

@@ -26,12 +26,12 @@ pub(super) struct Trace<'c> {
     is_sensitive: bool,
 }
 
-pub(super) fn joined(first: impl IntoIterator<Item = Selector>, rest: &[Selector]) -> Vec<Selector> {
+pub(super) fn join_path(first: impl IntoIterator<Item = Selector>, rest: &[Selector]) -> Vec<Selector> {
     first.into_iter().chain(rest.iter().cloned()).collect()
 }
 
 /// Splits a path into the selector for a collection and the path in its elements.
-pub(super) fn split(path: &[Selector]) -> Option<(&Selector, &[Selector])> {
+pub(super) fn split_path(path: &[Selector]) -> Option<(&Selector, &[Selector])> {
     path.split_first().map(|(first, rest)| (first, if *first == Selector::Everything { path } else { rest }))
 }
 
@@ -45,7 +45,7 @@ impl<'c> Trace<'c> {
     }
 
     /// Runs a trace whose results are not origins of the current value.
-    fn aside(&mut self, trace: impl FnOnce(&mut Self)) -> Origins {
+    fn trace_isolated(&mut self, trace: impl FnOnce(&mut Self)) -> Origins {
         let outer = std::mem::take(&mut self.found);
         trace(self);
         let inner = std::mem::replace(&mut self.found, outer);
@@ -57,12 +57,12 @@ impl<'c> Trace<'c> {
 
     /// The value of an expression, if it is certain.
     fn evaluate(&mut self, scope: &Scope<'c>, expression: &'c Expression) -> Option<Json> {
-        let origins = self.aside(|trace| trace.visit(scope, expression, &[]));
-        origins.only().filter(|_| origins.variables.is_empty()).cloned()
+        let origins = self.trace_isolated(|trace| trace.visit(scope, expression, &[]));
+        origins.single_value().filter(|_| origins.variables.is_empty()).cloned()
     }
 
     fn is_empty(&mut self, scope: &Scope<'c>, expression: &'c Expression) -> bool {
-        self.aside(|trace| trace.visit(scope, expression, &[])).is_empty()
+        self.trace_isolated(|trace| trace.visit(scope, expression, &[])).is_empty()
     }
 
     fn selector(&mut self, scope: &Scope<'c>, key: &'c Expression) -> Selector {
@@ -73,8 +73,8 @@ impl<'c> Trace<'c> {
     }
 
     /// Records that the value is computed from the results of `trace`.
-    pub fn computed(&mut self, trace: impl FnOnce(&mut Self)) {
-        let inner = self.aside(trace);
+    pub fn record_computed(&mut self, trace: impl FnOnce(&mut Self)) {
+        let inner = self.trace_isolated(trace);
         self.found.is_open = true;
         self.found.parts.extend(inner.references.into_iter().chain(inner.parts));
         self.found.fragments.extend(inner.constants.iter().filter_map(|it| Some(it.as_str()?.to_owned())));
@@ -93,21 +93,23 @@ impl<'c> Trace<'c> {
         self.is_sensitive = outer;
     }
 
-    fn literal(&mut self, text: &str) {
+    fn record_literal(&mut self, text: &str) {
         self.found.public.extend((!self.is_sensitive).then(|| text.to_owned()));
     }
 
-    fn computed_from(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
-        self.computed(|trace| operands.into_iter().for_each(|it| trace.visit(scope, it, &[Selector::Everything])));
+    fn visit_computed(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
+        self.record_computed(|trace| {
+            operands.into_iter().for_each(|it| trace.visit(scope, it, &[Selector::Everything]))
+        });
     }
 
-    fn transformed_from(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
+    fn visit_transformed(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
         let known = self.found.parts.len();
-        self.computed_from(scope, operands);
+        self.visit_computed(scope, operands);
         self.found.transformed.extend(self.found.parts[known..].to_vec());
     }
 
-    pub fn constant(&mut self, value: Option<Json>, path: &[Selector]) {
+    pub fn record_constant(&mut self, value: Option<Json>, path: &[Selector]) {
         match value {
             Some(value) if value.is_null() || matches!(path, [] | [Selector::Everything]) => {
                 self.found.constants.push(value);
@@ -119,47 +121,47 @@ impl<'c> Trace<'c> {
     }
 
     /// Only an empty collection is a constant.
-    fn collection(&mut self, is_empty: bool) {
-        self.constant(is_empty.then(|| json!([])), &[]);
+    fn record_collection(&mut self, is_empty: bool) {
+        self.record_constant(is_empty.then(|| json!([])), &[]);
     }
 
-    pub fn block(&mut self, scope: &Scope<'c>, block: Option<&'c Block>, path: &[Selector]) {
-        match (block, split(path)) {
-            (Some(block), Some((Selector::Name(name), rest))) => self.argument(scope, block, name, rest),
+    pub fn visit_block(&mut self, scope: &Scope<'c>, block: Option<&'c Block>, path: &[Selector]) {
+        match (block, split_path(path)) {
+            (Some(block), Some((Selector::Name(name), rest))) => self.visit_argument(scope, block, name, rest),
             (Some(block), Some((_, rest))) => {
                 let names = block.names().filter(|name| !matches!(name.as_str(), "count" | "for_each" | "depends_on"));
-                names.for_each(|name| self.argument(scope, block, name, rest));
+                names.for_each(|name| self.visit_argument(scope, block, name, rest));
             }
             _ => self.found.is_open = true,
         }
     }
 
-    pub fn argument(&mut self, scope: &Scope<'c>, block: &'c Block, name: &str, path: &[Selector]) {
+    pub fn visit_argument(&mut self, scope: &Scope<'c>, block: &'c Block, name: &str, path: &[Selector]) {
         match block.argument(name) {
             Some(expression) => self.visit(scope, expression, path),
-            None => self.constant((!block.has(name)).then_some(Json::Null), path),
+            None => self.record_constant((!block.has(name)).then_some(Json::Null), path),
         }
     }
 
     pub fn visit(&mut self, scope: &Scope<'c>, expression: &'c Expression, path: &[Selector]) {
         if self.visits >= MAX_VISITS || self.depth >= MAX_DEPTH {
-            return self.constant(None, path);
+            return self.record_constant(None, path);
         }
         (self.visits, self.depth) = (self.visits + 1, self.depth + 1);
         match expression {
-            Expression::Null(_) => self.constant(Some(Json::Null), path),
-            Expression::Bool(flag) => self.constant(Some((*flag.value()).into()), path),
+            Expression::Null(_) => self.record_constant(Some(Json::Null), path),
+            Expression::Bool(flag) => self.record_constant(Some((*flag.value()).into()), path),
             Expression::Number(number) => {
-                self.literal(&number.value().to_string());
-                self.constant(number.value().to_string().parse().ok(), path);
+                self.record_literal(&number.value().to_string());
+                self.record_constant(number.value().to_string().parse().ok(), path);
             }
             Expression::String(text) => {
-                self.literal(text);
-                self.constant(Some(text.as_str().into()), path);
+                self.record_literal(text);
+                self.record_constant(Some(text.as_str().into()), path);
             }
             Expression::Parenthesis(inner) => self.visit(scope, inner.inner(), path),
-            Expression::Array(items) => match split(path) {
-                None => self.collection(items.is_empty()),
+            Expression::Array(items) => match split_path(path) {
+                None => self.record_collection(items.is_empty()),
                 // Native syntax writes a single block like a list of blocks.
                 Some((Selector::Name(_), _)) => items.iter().for_each(|item| self.visit(scope, item, path)),
                 Some((Selector::Index(index), rest)) => {
@@ -171,52 +173,54 @@ impl<'c> Trace<'c> {
                 }
                 Some((_, rest)) => items.iter().for_each(|item| self.visit(scope, item, rest)),
             },
-            Expression::Object(entries) => self.object(scope, entries, path),
+            Expression::Object(entries) => self.visit_object(scope, entries, path),
             Expression::StringTemplate(template) => match template.as_single_element() {
                 Some(Element::Interpolation(only)) => self.visit(scope, &only.expr, path),
-                _ => self.computed(|trace| template.iter().for_each(|it| trace.template(scope, it))),
+                _ => self.record_computed(|trace| template.iter().for_each(|it| trace.visit_template(scope, it))),
             },
             Expression::HeredocTemplate(heredoc) => {
-                self.computed(|trace| heredoc.template.iter().for_each(|it| trace.template(scope, it)));
+                self.record_computed(|trace| heredoc.template.iter().for_each(|it| trace.visit_template(scope, it)));
             }
-            Expression::Variable(name) => self.name(scope, name.as_str(), path),
+            Expression::Variable(name) => self.visit_name(scope, name.as_str(), path),
             Expression::Conditional(conditional) => {
                 let condition = self.evaluate(scope, &conditional.cond_expr).and_then(|it| it.as_bool());
                 let branches = [(true, &conditional.true_expr), (false, &conditional.false_expr)].into_iter();
                 branches.filter(|(when, _)| condition != Some(!when)).for_each(|(_, it)| self.visit(scope, it, path));
             }
             Expression::FuncCall(call) => {
-                self.with_sensitivity(call.name.name.as_str() == "sensitive", |trace| trace.call(scope, call, path));
+                self.with_sensitivity(call.name.name.as_str() == "sensitive", |trace| {
+                    trace.visit_call(scope, call, path)
+                });
             }
             Expression::Traversal(traversal) => {
                 let operators: Vec<_> = traversal.operators.iter().map(|operator| operator.value()).collect();
                 match self.traversal(scope, &operators, path) {
                     Some(path) => self.visit(scope, &traversal.expr, &path),
-                    None => self.computed_from(scope, [expression]),
+                    None => self.visit_computed(scope, [expression]),
                 }
             }
             Expression::UnaryOp(operation) => {
                 let operand = self.evaluate(scope, &operation.expr).and_then(|it| it.as_bool());
                 let negated = operand.filter(|_| *operation.operator.value() == UnaryOperator::Not).map(|it| !it);
-                self.constant(negated.map(Json::from), path);
+                self.record_constant(negated.map(Json::from), path);
             }
             Expression::BinaryOp(operation) if is_arithmetic(*operation.operator.value()) => {
-                self.transformed_from(scope, [&operation.lhs_expr, &operation.rhs_expr]);
+                self.visit_transformed(scope, [&operation.lhs_expr, &operation.rhs_expr]);
             }
             Expression::BinaryOp(operation) => {
                 let [left, right] = [&operation.lhs_expr, &operation.rhs_expr].map(|it| self.evaluate(scope, it));
-                self.constant(compare(*operation.operator.value(), left, right).map(Json::from), path);
+                self.record_constant(compare(*operation.operator.value(), left, right).map(Json::from), path);
             }
-            Expression::ForExpr(iteration) => self.iteration(scope, iteration, path),
+            Expression::ForExpr(iteration) => self.visit_for_expr(scope, iteration, path),
         }
         self.depth -= 1;
     }
 
-    fn object(&mut self, scope: &Scope<'c>, entries: &'c Object, path: &[Selector]) {
-        let Some((selector, rest)) = split(path) else { return self.collection(entries.is_empty()) };
+    fn visit_object(&mut self, scope: &Scope<'c>, entries: &'c Object, path: &[Selector]) {
+        let Some((selector, rest)) = split_path(path) else { return self.record_collection(entries.is_empty()) };
         if matches!(selector, Selector::Index(_) | Selector::Element) {
             // JSON syntax can write a list of one block as an object.
-            return self.object(scope, entries, rest);
+            return self.visit_object(scope, entries, rest);
         }
         let mut is_present = !matches!(selector, Selector::Name(_));
         for (key, value) in entries {
@@ -226,7 +230,7 @@ impl<'c> Trace<'c> {
                 ObjectKey::Expression(_) => Selector::Any,
             };
             if let (Selector::Name(name), Selector::Everything) = (&key, selector) {
-                self.literal(name);
+                self.record_literal(name);
             }
             is_present |= key == *selector;
             if key == *selector || key == Selector::Any || !matches!(selector, Selector::Name(_)) {
@@ -238,21 +242,21 @@ impl<'c> Trace<'c> {
         }
     }
 
-    fn template(&mut self, scope: &Scope<'c>, element: &'c Element) {
+    fn visit_template(&mut self, scope: &Scope<'c>, element: &'c Element) {
         match element {
             Element::Literal(text) => {
-                self.literal(text);
+                self.record_literal(text);
                 self.found.fragments.push(text.as_str().to_owned());
             }
             Element::Interpolation(inner) => self.visit(scope, &inner.expr, &[Selector::Everything]),
             Element::Directive(directive) => match &**directive {
                 Directive::If(choice) => {
                     let otherwise = choice.else_expr.iter().flat_map(|it| it.template.iter());
-                    choice.if_expr.template.iter().chain(otherwise).for_each(|it| self.template(scope, it));
+                    choice.if_expr.template.iter().chain(otherwise).for_each(|it| self.visit_template(scope, it));
                 }
                 Directive::For(repeat) => {
                     self.visit(scope, &repeat.for_expr.collection_expr, &[Selector::Everything]);
-                    repeat.for_expr.template.iter().for_each(|it| self.template(scope, it));
+                    repeat.for_expr.template.iter().for_each(|it| self.visit_template(scope, it));
                 }
             },
         }
@@ -276,18 +280,18 @@ impl<'c> Trace<'c> {
                 };
                 let (inside, after) = rest.split_at(rest.iter().take_while(|next| applies_inside(next)).count());
                 let path = self.traversal(scope, after, path)?;
-                let (element, path) = split(&path)?;
+                let (element, path) = split_path(&path)?;
                 let element = if let Selector::Index(_) = element { element.clone() } else { Selector::Element };
-                return Some(joined([element], &self.traversal(scope, inside, path)?));
+                return Some(join_path([element], &self.traversal(scope, inside, path)?));
             }
         };
-        Some(joined([selector], &self.traversal(scope, rest, path)?))
+        Some(join_path([selector], &self.traversal(scope, rest, path)?))
     }
 
-    fn iteration(&mut self, scope: &Scope<'c>, iteration: &'c ForExpr, path: &[Selector]) {
-        let Some((selector, mut rest)) = split(path) else {
+    fn visit_for_expr(&mut self, scope: &Scope<'c>, iteration: &'c ForExpr, path: &[Selector]) {
+        let Some((selector, mut rest)) = split_path(path) else {
             let is_empty = self.is_empty(scope, &iteration.intro.collection_expr);
-            return self.collection(is_empty);
+            return self.record_collection(is_empty);
         };
         let key_name = iteration.key_expr.as_ref().and_then(Expression::as_variable);
         let keeps_keys = key_name.is_some() && key_name == iteration.intro.key_var.as_deref();
@@ -296,7 +300,7 @@ impl<'c> Trace<'c> {
             _ => Selector::Any,
         };
         if iteration.grouping {
-            rest = split(rest).map_or(&[], |(_, rest)| rest);
+            rest = split_path(rest).map_or(&[], |(_, rest)| rest);
         } else if iteration.key_expr.is_none() && matches!(selector, Selector::Name(_)) {
             // A `dynamic` block generates a single block.
             rest = path;
@@ -305,16 +309,16 @@ impl<'c> Trace<'c> {
         self.visit(&inner, &iteration.value_expr, rest);
     }
 
-    fn call(&mut self, scope: &Scope<'c>, call: &'c FuncCall, path: &[Selector]) {
+    fn visit_call(&mut self, scope: &Scope<'c>, call: &'c FuncCall, path: &[Selector]) {
         let arguments: Vec<_> = call.args.iter().collect();
         let name = if call.name.namespace.is_empty() { call.name.name.as_str() } else { "" };
         let mut visit = |arguments: &[&'c Expression], path: &[Selector]| {
             for (position, argument) in arguments.iter().enumerate() {
                 let is_expanded = call.args.expand_final() && position + 1 == call.args.len();
-                self.visit(scope, argument, &joined(is_expanded.then_some(Selector::Element), path));
+                self.visit(scope, argument, &join_path(is_expanded.then_some(Selector::Element), path));
             }
         };
-        let moved = || split(path).map(|(_, rest)| joined([Selector::Any], rest)).unwrap_or_default();
+        let moved = || split_path(path).map(|(_, rest)| join_path([Selector::Any], rest)).unwrap_or_default();
         match (name, arguments.as_slice()) {
             ("try" | "coalesce" | "coalescelist" | "merge" | "sensitive" | "nonsensitive", all)
             | ("tobool" | "tomap" | "tonumber" | "tostring", all) => visit(all, path),
@@ -328,26 +332,26 @@ impl<'c> Trace<'c> {
             ("zipmap", [_, values]) => visit(&[values], &moved()),
             ("flatten", all) => {
                 let depths = if path.is_empty() { 0..1 } else { 0..3 };
-                depths.for_each(|depth| visit(all, &joined(vec![Selector::Element; depth], &moved())));
+                depths.for_each(|depth| visit(all, &join_path(vec![Selector::Element; depth], &moved())));
             }
-            ("element" | "one", [list, ..]) => visit(&[list], &joined([Selector::Any], path)),
+            ("element" | "one", [list, ..]) => visit(&[list], &join_path([Selector::Any], path)),
             ("lookup", [map, key, default @ ..]) => {
                 visit(default, path);
                 let key = self.selector(scope, key);
-                self.visit(scope, map, &joined([key], path));
+                self.visit(scope, map, &join_path([key], path));
             }
             ("base64encode", [plain]) => {
-                self.found.encoded = Some(Box::new(self.aside(|trace| trace.visit(scope, plain, &[]))));
-                self.transformed_from(scope, arguments);
+                self.found.encoded = Some(Box::new(self.trace_isolated(|trace| trace.visit(scope, plain, &[]))));
+                self.visit_transformed(scope, arguments);
             }
-            ("keys", [map]) if self.is_empty(scope, map) => self.constant(Some(json!([])), path),
-            ("length", [collection]) if self.is_empty(scope, collection) => self.constant(Some(0.into()), path),
+            ("keys", [map]) if self.is_empty(scope, map) => self.record_constant(Some(json!([])), path),
+            ("length", [collection]) if self.is_empty(scope, collection) => self.record_constant(Some(0.into()), path),
             ("format" | "formatlist" | "join" | "jsonencode" | "templatefile" | "templatestring" | "yamlencode", _)
             // Modules use this function to fill placeholders in a document.
             | ("replace", _) => {
-                self.computed_from(scope, arguments);
+                self.visit_computed(scope, arguments);
             }
-            _ => self.transformed_from(scope, arguments),
+            _ => self.visit_transformed(scope, arguments),
         }
     }
 }

@@ -46,29 +46,29 @@ pub(super) enum Side {
 }
 
 /// A state has all features of an input that it satisfies.
-pub(super) fn for_satisfies(side: Side, value: &PropertyValue, shape: &Shape) -> Features {
-    Features::of(|features| add_settings(side, Some(value), shape, Position::ROOT, features))
+pub(super) fn input_match_features(side: Side, value: &PropertyValue, shape: &Shape) -> Features {
+    Features::of(|features| add_input_features(side, Some(value), shape, Position::ROOT, features))
 }
 
-fn add_settings(side: Side, value: Option<&PropertyValue>, shape: &Shape, at: Position, features: &mut Features) {
+fn add_input_features(side: Side, value: Option<&PropertyValue>, shape: &Shape, at: Position, features: &mut Features) {
     use PropertyValue::{Array, Asset, Null, Object};
     match (value.map(PropertyValue::plain), object_names(shape)) {
         (None | Some(Null | Asset(_)), _) if side == Side::Input => return,
         (Some(Object(entries)), Some(names)) => {
             for field in names.fields().filter(|field| !field.write_only) {
-                add_settings(side, entries.get(&*field.pulumi), &field.shape, at.child(&field.pulumi), features);
+                add_input_features(side, entries.get(&*field.pulumi), &field.shape, at.child(&field.pulumi), features);
             }
         }
         (Some(Object(entries)), None) => {
             let element = element_shape(shape, 0);
             for (key, value) in entries.iter().filter(|(_, value)| side == Side::State || !is_zero(value, element)) {
-                add_settings(side, Some(value), element, at.child(key), features);
+                add_input_features(side, Some(value), element, at.child(key), features);
             }
         }
         (Some(Array(items)), _) => {
             for (index, item) in items.iter().enumerate() {
                 let at = element_position(at, shape, index);
-                add_settings(side, Some(item), element_shape(shape, index), at, features);
+                add_input_features(side, Some(item), element_shape(shape, index), at, features);
             }
         }
         _ => {}
@@ -77,11 +77,11 @@ fn add_settings(side: Side, value: Option<&PropertyValue>, shape: &Shape, at: Po
 }
 
 /// A prior value has all features of a planned value that leaves it unchanged. Only the planned value has an `input`.
-pub(super) fn for_unchanged(value: &PropertyValue, input: Option<&PropertyValue>, shape: &Shape) -> Features {
-    Features::of(|features| add_stable(value, input, shape, Position::ROOT, features))
+pub(super) fn unchanged_features(value: &PropertyValue, input: Option<&PropertyValue>, shape: &Shape) -> Features {
+    Features::of(|features| add_stable_features(value, input, shape, Position::ROOT, features))
 }
 
-fn add_stable(
+fn add_stable_features(
     value: &PropertyValue,
     input: Option<&PropertyValue>,
     shape: &Shape,
@@ -97,7 +97,7 @@ fn add_stable(
                 match entries.get(&*field.pulumi) {
                     Some(Unknown) if input.is_some() => features.match_nothing(),
                     Some(Unknown) => {}
-                    Some(value) => add_stable(value, input, &field.shape, at.child(&field.pulumi), features),
+                    Some(value) => add_stable_features(value, input, &field.shape, at.child(&field.pulumi), features),
                     None => features.add(at.child(&field.pulumi), Summary::Blank),
                 }
             }
@@ -112,10 +112,10 @@ fn add_stable(
             };
             for (index, (item, source)) in elements.iter().zip(sources).enumerate() {
                 let input = source.and_then(|source| items(input).get(source));
-                add_stable(item, input, element, element_position(at, shape, index), features);
+                add_stable_features(item, input, element, element_position(at, shape, index), features);
             }
         }
-        _ => return add_settings(Side::State, Some(value), shape, at, features),
+        _ => return add_input_features(Side::State, Some(value), shape, at, features),
     }
     features.add(at, summary(Some(value), shape));
 }

@@ -6,14 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_sdk_gen::{ObjectNames, Shape};
 
+use super::differ::ValueVersions;
 use super::pairing::Pairing;
 use super::subsequence;
-use super::walk::Sides;
 use crate::property_value::PropertyValue;
 use crate::translate::outputs::element_shape;
 
 /// Elements by the index at which a preview displays them.
-type Placed<'v> = BTreeMap<usize, &'v PropertyValue>;
+type IndexedElements<'v> = BTreeMap<usize, &'v PropertyValue>;
 
 pub(super) fn items(value: Option<&PropertyValue>) -> &[PropertyValue] {
     match value.map(PropertyValue::plain) {
@@ -100,7 +100,7 @@ pub(super) fn list_edits(
     };
     let (mut removed, mut added): (BTreeSet<_>, BTreeSet<_>) =
         ((0..before.len()).collect(), (0..after.len()).collect());
-    for (old, new) in subsequence::common(&keys(before), &keys(after)) {
+    for (old, new) in subsequence::common_subsequence(&keys(before), &keys(after)) {
         if stays(old, new) {
             removed.remove(&old);
             added.remove(&new);
@@ -115,7 +115,10 @@ pub(super) fn list_edits(
 }
 
 /// The removed and added elements of a set. Returns `None` if one of them has no index to be displayed at.
-pub(super) fn set_edits<'v>(sides: Sides<'v>, element: &Shape) -> Option<(Placed<'v>, Placed<'v>)> {
+pub(super) fn set_edits<'v>(
+    sides: ValueVersions<'v>,
+    element: &Shape,
+) -> Option<(IndexedElements<'v>, IndexedElements<'v>)> {
     let [before, after, stored, inputs] = [sides.before, sides.after, sides.stored, sides.input].map(items);
     let sources = Pairing::with_sources(after, inputs, element);
     let planned_inputs: Vec<_> = sources.partners.iter().map(|source| source.map(|index| &inputs[index])).collect();
@@ -158,7 +161,7 @@ pub(super) fn is_unchanged(
             let element = element_shape(shape, 0);
             if matches!(shape, Shape::Set(_)) {
                 let (before, after) = (Some(before), Some(after));
-                let sides = Sides { before, after, stored: before, old_input: None, input };
+                let sides = ValueVersions { before, after, stored: before, old_input: None, input };
                 return set_edits(sides, element)
                     .is_some_and(|(removed, added)| removed.is_empty() && added.is_empty());
             }

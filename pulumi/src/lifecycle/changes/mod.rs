@@ -3,13 +3,13 @@
 //! A detailed diff holds only paths. The engine takes old values from the stored outputs and new values from the inputs
 //! (`TranslateDetailedDiff`), and never sees the plan. Each path must therefore be truthful about those two.
 
+mod differ;
 mod features;
 mod matching;
 mod pairing;
 mod subsequence;
 #[cfg(test)]
 pub(super) mod tests;
-mod walk;
 
 use std::cell::LazyCell;
 use std::sync::Arc;
@@ -18,9 +18,9 @@ use denobridge_core::matching::PathSet;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Source};
 
+use self::differ::{Cause, Differ, Difference, ValueVersions};
 pub(super) use self::features::element_position;
 pub(super) use self::matching::{is_zero, object_names, satisfies};
-use self::walk::{Cause, Difference, Sides, Walk};
 use super::EngineRequest;
 use super::detailed_diff::{Change, DetailedDiff};
 use super::diff::Edit;
@@ -84,15 +84,15 @@ fn differences(field: &Field, plan: &Plan, edit: &Edit<'_>) -> Vec<Difference> {
     if plan.action == Action::Replace && before == after && field.computed && old_input.is_some() && input.is_none() {
         return whole(Change::Delete, Cause::Program, true);
     }
-    let mut walk = Walk::new(path.clone(), edit.ignored);
-    let sides = Sides {
+    let mut walk = Differ::new(path.clone(), edit.ignored);
+    let sides = ValueVersions {
         before: before.as_ref(),
         after: after.as_ref(),
         stored: stored.as_ref(),
         old_input: old_input.as_ref(),
         input: input.as_ref(),
     };
-    walk.field(field, sides);
+    walk.diff_field(field, sides);
     let found = walk.into_differences();
 
     // SDKv2 can plan an unknown block as unchanged.

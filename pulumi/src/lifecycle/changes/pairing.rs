@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use denobridge_core::matching::{Candidates, Features, Lookalikes, Position};
 use denobridge_sdk_gen::Shape;
 
-use super::features::{Side, for_satisfies, for_unchanged};
+use super::features::{Side, input_match_features, unchanged_features};
 use super::matching::{is_blank_block, is_unchanged, key, satisfies};
 use crate::property_value::PropertyValue;
 
@@ -28,8 +28,8 @@ impl Pairing {
     ) -> Self {
         let [new_keys, old_keys] = [after, before].map(|side| keys(side, shape));
         let candidates = Candidates::new(
-            keyed(&new_keys, |new| for_unchanged(&after[new], inputs[new], shape)),
-            keyed(&old_keys, |old| for_unchanged(&before[old], None, shape)),
+            keyed_features(&new_keys, |new| unchanged_features(&after[new], inputs[new], shape)),
+            keyed_features(&old_keys, |old| unchanged_features(&before[old], None, shape)),
         );
         Self::by_key(&new_keys, &old_keys, candidates, |new, old| {
             is_unchanged(&before[old], &after[new], inputs[new], shape)
@@ -39,10 +39,10 @@ impl Pairing {
     /// Pairs the elements of a state with the inputs that they satisfy. Those with equal keys take precedence.
     pub(super) fn with_inputs(state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
         let matches = |index: usize, input: usize| satisfies(state.get(index), inputs.get(input), shape);
-        let pattern = |input: usize| for_satisfies(Side::Input, &inputs[input], shape);
-        let subject = |index: usize| for_satisfies(Side::State, &state[index], shape);
+        let pattern = |input: usize| input_match_features(Side::Input, &inputs[input], shape);
+        let subject = |index: usize| input_match_features(Side::State, &state[index], shape);
         let [state_keys, input_keys] = [state, inputs].map(|side| keys(side, shape));
-        let candidates = Candidates::new(keyed(&input_keys, pattern), keyed(&state_keys, subject));
+        let candidates = Candidates::new(keyed_features(&input_keys, pattern), keyed_features(&state_keys, subject));
         let mut pairing = Self::by_key(&state_keys, &input_keys, candidates.reversed(), matches);
 
         // A default changes the key. Such an element takes the most specific input that it satisfies.
@@ -120,7 +120,7 @@ fn keys(elements: &[PropertyValue], shape: &Shape) -> Vec<String> {
 }
 
 /// The features of each element, including its key.
-fn keyed(keys: &[String], features: impl Fn(usize) -> Features) -> impl ExactSizeIterator<Item = Features> {
+fn keyed_features(keys: &[String], features: impl Fn(usize) -> Features) -> impl ExactSizeIterator<Item = Features> {
     keys.iter().enumerate().map(move |(index, key)| {
         let mut features = features(index);
         features.add(Position::ROOT, key);

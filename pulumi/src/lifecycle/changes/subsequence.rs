@@ -10,7 +10,7 @@ const MAX_EDITS: usize = 256;
 
 /// The old and new indexes of a common subsequence. It is a longest one, unless the lists have both repeated elements
 /// and more than [`MAX_EDITS`] differences.
-pub(super) fn common<T: Hash + Ord>(old: &[T], new: &[T]) -> Vec<(usize, usize)> {
+pub(super) fn common_subsequence<T: Hash + Ord>(old: &[T], new: &[T]) -> Vec<(usize, usize)> {
     if has_few_edits(old, new) {
         let runs = similar::capture_diff_slices(Algorithm::Myers, old, new);
         let equal = runs.iter().filter(|run| run.tag() == DiffTag::Equal);

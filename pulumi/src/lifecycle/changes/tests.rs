@@ -11,10 +11,10 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 
+use super::differ::ValueVersions;
 use super::matching::{is_unchanged, key, satisfies, set_edits};
 use super::pairing::Pairing;
-use super::subsequence::common;
-use super::walk::Sides;
+use super::subsequence::common_subsequence;
 use crate::property_value::PropertyValue::{self, Array, Bool, Null, Number, Object, Unknown};
 use crate::translate::tests::{attribute, names, nested};
 
@@ -61,7 +61,11 @@ pub(in crate::lifecycle) fn elements() -> impl Strategy<Value = Vec<PropertyValu
 }
 
 /// Pairs elements with equal keys by a linear search.
-fn exhaustive([left, right]: [&[PropertyValue]; 2], shape: &Shape, matches: impl Fn(usize, usize) -> bool) -> Pairing {
+fn pair_exhaustively(
+    [left, right]: [&[PropertyValue]; 2],
+    shape: &Shape,
+    matches: impl Fn(usize, usize) -> bool,
+) -> Pairing {
     let mut pairing = Pairing { partners: Vec::new(), free: (0..right.len()).collect() };
     for (index, element) in left.iter().enumerate() {
         let is_partner = |at: &usize| matches(index, *at) && key(element, shape) == key(&right[*at], shape);
@@ -78,7 +82,7 @@ proptest! {
     fn input_pairing_matches_linear_search(state in elements(), inputs in elements()) {
         let shape = shape();
         let matches = |index: usize, input: usize| satisfies(state.get(index), inputs.get(input), &shape);
-        let Pairing { mut partners, mut free } = exhaustive([&state, &inputs], &shape, matches);
+        let Pairing { mut partners, mut free } = pair_exhaustively([&state, &inputs], &shape, matches);
         for (index, partner) in partners.iter_mut().enumerate().filter(|(_, partner)| partner.is_none()) {
             let matching = free.iter().copied().filter(|input| matches(index, *input));
             *partner = matching.max_by_key(|input| inputs[*input].children().count()).and_then(|at| free.take(&at));
@@ -91,7 +95,7 @@ proptest! {
         let shape = shape();
         let inputs: Vec<_> = (0..after.len()).map(|at| inputs.get(at)).collect();
         let matches = |new: usize, old: usize| is_unchanged(&before[old], &after[new], inputs[new], &shape);
-        let expected = exhaustive([&after, &before], &shape, matches);
+        let expected = pair_exhaustively([&after, &before], &shape, matches);
         prop_assert_eq!(Pairing::with_prior(&after, &inputs, &before, &shape).partners, expected.partners);
     }
 }
@@ -122,7 +126,7 @@ fn set_diff_scales_linearly() {
             let input = Array((0..count).rev().map(|at| versions(at)[2].clone()).collect());
             let [before, after, input] = [&before, &after, &input].map(Some);
             let (removed, added) =
-                set_edits(Sides { before, after, stored: before, old_input: None, input }, &shape).unwrap();
+                set_edits(ValueVersions { before, after, stored: before, old_input: None, input }, &shape).unwrap();
             assert_eq!((removed.len(), added.len()), (count, count), "{name}");
             assert!(added.iter().all(|(at, added)| **added == versions(count - 1 - at)[1]), "{name}");
         });
@@ -130,16 +134,16 @@ fn set_diff_scales_linearly() {
 }
 
 #[derive(Eq, PartialOrd, Ord)]
-struct Counted(usize);
+struct CountedValue(usize);
 
-impl PartialEq for Counted {
+impl PartialEq for CountedValue {
     fn eq(&self, other: &Self) -> bool {
         count_comparison();
         self.0 == other.0
     }
 }
 
-impl Hash for Counted {
+impl Hash for CountedValue {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.0.hash(state);
     }
@@ -159,8 +163,8 @@ fn list_diff_scales_linearly() {
         assert_linear(name, 400, |count| {
             let (new, staying) = edit(count);
             let (old, new): (Vec<_>, Vec<_>) =
-                ((0..count).map(Counted).collect(), new.into_iter().map(Counted).collect());
-            let pairs = common(&old, &new);
+                ((0..count).map(CountedValue).collect(), new.into_iter().map(CountedValue).collect());
+            let pairs = common_subsequence(&old, &new);
             assert_eq!(pairs.len(), staying, "{name}");
             assert!(pairs.iter().all(|(from, to)| *from == new[*to].0), "{name}");
             assert!(pairs.is_sorted_by(|one, next| one.0 < next.0 && one.1 < next.1), "{name}");
@@ -171,5 +175,5 @@ fn list_diff_scales_linearly() {
 #[test]
 fn repetitive_list_has_minimal_diff() {
     let old: Vec<_> = (0..3000).map(|at| at % 3).collect();
-    assert_eq!(common(&old, &[&[1, 1], old.as_slice(), &[7]].concat()).len(), old.len());
+    assert_eq!(common_subsequence(&old, &[&[1, 1], old.as_slice(), &[7]].concat()).len(), old.len());
 }

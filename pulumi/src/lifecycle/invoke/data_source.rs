@@ -19,15 +19,15 @@ impl EngineRequest {
             client_capabilities: CAPABILITIES,
             ..ReadDataSourceRequest::default()
         };
-        let answer = self.ask(|provider, call| provider.read_data_source(call, request)).await?;
+        let answer = self.call_provider(|provider, call| provider.read_data_source(call, request)).await?;
         let found = self.decode(&answer.state, &schema.implied_type());
         if let Ok(found) = &found {
-            self.learn_from(found);
+            self.register_value_secrets(found);
         }
-        self.settle(&answer.diagnostics)?;
-        self.require(&rules::deferral(false, answer.deferred))?;
+        self.check_diagnostics(&answer.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
         let found = found?;
-        self.require(&rules::data_result(&schema.block, &found))?;
-        Ok(self.result_of(&found, &config))
+        self.ensure_no_violations(&rules::data_result(&schema.block, &found))?;
+        Ok(self.result_properties(&found, &config))
     }
 }

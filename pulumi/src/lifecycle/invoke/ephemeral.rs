@@ -20,9 +20,9 @@ impl EngineRequest {
             config: config.clone().into(),
             client_capabilities: CAPABILITIES,
         };
-        let answer = self.ask(|provider, call| provider.open_ephemeral_resource(call, request)).await?;
-        self.settle(&answer.diagnostics)?;
-        self.require(&rules::deferral(false, answer.deferred))?;
+        let answer = self.call_provider(|provider, call| provider.open_ephemeral_resource(call, request)).await?;
+        self.check_diagnostics(&answer.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
         // The resource must be closed even if the result is invalid.
         leases.hold(Lease {
             package: Arc::clone(&self.package),
@@ -34,11 +34,11 @@ impl EngineRequest {
             log: self.engine_log(),
         });
         let result = self.decode(&answer.result, &schema.implied_type())?;
-        self.require(&rules::ephemeral_result(&schema.block, &config, &result))?;
+        self.ensure_no_violations(&rules::ephemeral_result(&schema.block, &config, &result))?;
         if !result.is_wholly_known() {
-            return Err(self.failed(&["the provider returned an unknown value".to_owned()]));
+            return Err(self.provider_failure(&["the provider returned an unknown value".to_owned()]));
         }
-        let mut properties = self.result_of(&result, &config);
+        let mut properties = self.result_properties(&result, &config);
         for field in self.fields().fields() {
             let said = match (config.attribute(&field.terraform), result.attribute(&field.terraform)) {
                 (Some(said), Some(returned)) => !said.is_null() && same_value(said, returned),

@@ -7,7 +7,7 @@ use denobridge_core::provider::{CallFunctionRequest, FunctionError};
 use denobridge_core::schema::FunctionSignature;
 use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Returns};
 
-use super::Answer;
+use super::InvokeOutcome;
 use crate::assets;
 use crate::errors::Failure;
 use crate::lifecycle::EngineRequest;
@@ -17,7 +17,7 @@ use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::{inputs, outputs};
 
 impl EngineRequest {
-    pub(super) async fn call_function(&self, arguments: &PropertyMap) -> Result<Answer, Failure> {
+    pub(super) async fn call_function(&self, arguments: &PropertyMap) -> Result<InvokeOutcome, Failure> {
         let signature = self.package.schema.functions().get(&self.type_name);
         let signature =
             signature.ok_or_else(|| Failure::Bridge(format!("missing signature for function {}", self.type_name)))?;
@@ -25,33 +25,35 @@ impl EngineRequest {
         assets::load(&mut loaded).await?;
         let values = match self.arguments(&loaded, signature) {
             Ok(values) => values,
-            Err(failures) => return Ok(Answer::Refused(failures)),
+            Err(failures) => return Ok(InvokeOutcome::InvalidArguments(failures)),
         };
         if !values.iter().all(Value::is_wholly_known) {
-            return self.not_yet();
+            return self.handle_unknown_arguments();
         }
         let secret = values.iter().any(|value| !value.marks_deep().is_empty());
         let request = CallFunctionRequest {
             name: Arc::clone(&self.type_name),
             arguments: values.into_iter().map(Into::into).collect(),
         };
-        let answer = self.ask(|provider, call| provider.call_function(call, request)).await?;
+        let answer = self.call_provider(|provider, call| provider.call_function(call, request)).await?;
         if let Some(error) = answer.error {
-            return match self.parameter_of(&error, signature) {
-                Some(path) => Ok(Answer::Refused(vec![failure(&path, &self.worded(&error.text))])),
-                None => Err(self.failed(&[error.text])),
+            return match self.failed_parameter(&error, signature) {
+                Some(path) => {
+                    Ok(InvokeOutcome::InvalidArguments(vec![failure(&path, &self.translate_message(&error.text))]))
+                }
+                None => Err(self.provider_failure(&[error.text])),
             };
         }
         let result = self.decode(&answer.result, &signature.returns.without_optional())?;
         if !result.is_wholly_known() {
-            return Err(self.failed(&["the provider returned an unknown value".to_owned()]));
+            return Err(self.provider_failure(&["the provider returned an unknown value".to_owned()]));
         }
-        let mut result = self.returned(result)?;
+        let mut result = self.convert_return_value(result)?;
         if secret {
             // A result can reveal a secret argument.
             result = result.into_iter().map(|(name, property)| (name, property.into_secret())).collect();
         }
-        self.answer(result)
+        self.build_response(result)
     }
 
     /// Returns the arguments in parameter order with the variadic array expanded, or the validation failures.
@@ -66,7 +68,7 @@ impl EngineRequest {
                     failures.push(failure(&path(field, None), "missing required argument"));
                 }
                 Ok(value) => values.push(value),
-                Err(error) => errors.push(error.inside_key(&field.pulumi)),
+                Err(error) => errors.push(error.prepend_key(&field.pulumi)),
             }
         }
         if signature.variadic.is_some()
@@ -74,7 +76,7 @@ impl EngineRequest {
         {
             match inputs::elements(field, given.get(&*field.pulumi), inputs::Origin::Program) {
                 Ok(elements) => values.extend(elements),
-                Err(error) => errors.push(error.inside_key(&field.pulumi)),
+                Err(error) => errors.push(error.prepend_key(&field.pulumi)),
             }
         }
         failures.extend(errors.iter().map(|error| failure(&error.path(), &error.to_string())));
@@ -82,7 +84,7 @@ impl EngineRequest {
     }
 
     /// Identifies the argument that an error refers to, by its Pulumi name.
-    fn parameter_of(&self, error: &FunctionError, signature: &FunctionSignature) -> Option<PropertyPath> {
+    fn failed_parameter(&self, error: &FunctionError, signature: &FunctionSignature) -> Option<PropertyPath> {
         let position = usize::try_from(error.argument?).ok()?;
         match position.checked_sub(signature.parameters.len()) {
             None => Some(path(self.parameter(position)?, None)),
@@ -96,7 +98,7 @@ impl EngineRequest {
         self.fields().by_terraform(name)
     }
 
-    fn returned(&self, result: Value) -> Result<PropertyMap, Failure> {
+    fn convert_return_value(&self, result: Value) -> Result<PropertyMap, Failure> {
         match self.component().map(|component| &component.returns) {
             Some(Returns::Object(names)) => Ok(outputs::root(&result, names)),
             Some(Returns::Value(field)) => Ok(PropertyMap::from([outputs::only(field, &result)])),

@@ -10,13 +10,13 @@ use futures::StreamExt as _;
 
 use crate::errors::Failure;
 use crate::lifecycle::EngineRequest;
-use crate::lifecycle::check::Checked;
+use crate::lifecycle::check::CheckedInputs;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::outputs;
 
 impl EngineRequest {
-    pub(super) async fn list(&self, checked: Checked, limit: i64) -> Result<PropertyMap, Failure> {
+    pub(super) async fn list(&self, checked: CheckedInputs, limit: i64) -> Result<PropertyMap, Failure> {
         let include_resource = checked.own.attribute("include_resource").and_then(Value::as_bool).unwrap_or(false);
         let request = ListResourceRequest {
             type_name: Arc::clone(&self.type_name),
@@ -25,7 +25,7 @@ impl EngineRequest {
             limit,
         };
         let most = usize::try_from(limit).unwrap_or(usize::MAX);
-        let events = self.ask(|provider, call| {
+        let events = self.call_provider(|provider, call| {
             let answer = provider.list_resource(call, request);
             async move {
                 // Events that only carry diagnostics do not count towards the limit.
@@ -33,7 +33,7 @@ impl EngineRequest {
                 let mut finds = 0;
                 let mut found = answer.await?.events;
                 while let Some(event) = found.next().await {
-                    finds += usize::from(is_find(&event));
+                    finds += usize::from(has_result(&event));
                     events.push(event);
                     if finds == most {
                         break;
@@ -44,14 +44,17 @@ impl EngineRequest {
         });
         let events = events.await?;
         let said: Diagnostics = events.iter().flat_map(|event| event.diagnostics.iter().cloned()).collect();
-        self.settle(&said)?;
-        let results = events.iter().filter(|event| is_find(event)).map(|event| self.find(event, include_resource));
+        self.check_diagnostics(&said)?;
+        let results = events
+            .iter()
+            .filter(|event| has_result(event))
+            .map(|event| self.convert_list_result(event, include_resource));
         let results = results.map(|result| result.map(PropertyValue::Object)).collect::<Result<Vec<_>, _>>()?;
         Ok(PropertyMap::from([("results".to_owned(), PropertyValue::Array(results))]))
     }
 
     /// Converts one list result.
-    fn find(&self, event: &ListResourceEvent, include_resource: bool) -> Result<PropertyMap, Failure> {
+    fn convert_list_result(&self, event: &ListResourceEvent, include_resource: bool) -> Result<PropertyMap, Failure> {
         let mut find = PropertyMap::from([("displayName".to_owned(), event.display_name.as_str().into())]);
         for field in self.result_fields() {
             let value = match &*field.terraform {
@@ -63,7 +66,7 @@ impl EngineRequest {
             if !value.is_wholly_known() {
                 let reason =
                     format!("the provider returned an unknown value in the {} of a list result", field.terraform);
-                return Err(self.failed(&[reason]));
+                return Err(self.provider_failure(&[reason]));
             }
             let found = Value::object([(Arc::clone(&field.terraform), value)]);
             if let Some(property) = outputs::field_property(field, &found) {
@@ -99,7 +102,7 @@ pub(super) fn limit(own: &Value) -> Result<i64, CheckFailure> {
 }
 
 /// Whether the event contains a result, rather than only diagnostics.
-fn is_find(event: &ListResourceEvent) -> bool {
+fn has_result(event: &ListResourceEvent) -> bool {
     !event.diagnostics.has_errors()
         && (!event.identity.is_null() || event.resource_object.is_some() || !event.display_name.is_empty())
 }

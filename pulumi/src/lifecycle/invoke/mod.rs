@@ -17,29 +17,29 @@ use crate::translate::outputs;
 
 /// The response to Invoke.
 #[derive(Debug)]
-pub(crate) enum Answer {
+pub(crate) enum InvokeOutcome {
     /// The result.
-    Result(PropertyMap),
+    Success(PropertyMap),
     /// The arguments are invalid.
-    Refused(Vec<CheckFailure>),
+    InvalidArguments(Vec<CheckFailure>),
 }
 
 impl EngineRequest {
     /// Calls a function. Any ephemeral resource that it opens is added to `leases`.
-    pub(crate) async fn invoke(&self, arguments: &PropertyMap, leases: &Leases) -> Result<Answer, Failure> {
-        self.learn(&[arguments]);
+    pub(crate) async fn invoke(&self, arguments: &PropertyMap, leases: &Leases) -> Result<InvokeOutcome, Failure> {
+        self.register_secrets(&[arguments]);
         if self.kind() == Some(ComponentKind::Function) {
             return self.call_function(arguments).await;
         }
-        let checked = match self.checked(arguments).await? {
+        let checked = match self.check_inputs(arguments).await? {
             Ok(checked) => checked,
-            Err(failures) => return Ok(Answer::Refused(failures)),
+            Err(failures) => return Ok(InvokeOutcome::InvalidArguments(failures)),
         };
         if !checked.config.is_wholly_known() || !checked.own.is_wholly_known() {
-            return self.not_yet();
+            return self.handle_unknown_arguments();
         }
         if self.is_unconfigured() && self.is_preview() {
-            return self.not_yet();
+            return self.handle_unknown_arguments();
         }
         self.require_configured()?;
         let result = match self.kind() {
@@ -47,21 +47,21 @@ impl EngineRequest {
             Some(ComponentKind::EphemeralResource) => self.open(checked.config, leases).await?,
             Some(ComponentKind::ListResource) => match list::limit(&checked.own) {
                 Ok(limit) => self.list(checked, limit).await?,
-                Err(failure) => return Ok(Answer::Refused(vec![failure])),
+                Err(failure) => return Ok(InvokeOutcome::InvalidArguments(vec![failure])),
             },
             _ => return Err(Failure::Bridge(format!("`{}` is not a function", self.subject.token))),
         };
-        self.answer(result)
+        self.build_response(result)
     }
 
     /// Handles unknown arguments. The engine skips such calls or drops the arguments, but other clients may send them.
-    fn not_yet(&self) -> Result<Answer, Failure> {
+    fn handle_unknown_arguments(&self) -> Result<InvokeOutcome, Failure> {
         if !self.is_preview() {
-            return Err(self.failed(&["unknown arguments are only allowed during a preview".to_owned()]));
+            return Err(self.provider_failure(&["unknown arguments are only allowed during a preview".to_owned()]));
         }
         let unknown = |field: &Field| (field.pulumi.to_string(), PropertyValue::Unknown);
         let of_all = |names: &ObjectNames| names.fields().filter(|field| !field.write_only).map(unknown).collect();
-        Ok(Answer::Result(match self.component().map(|component| &component.returns) {
+        Ok(InvokeOutcome::Success(match self.component().map(|component| &component.returns) {
             Some(Returns::Object(names)) => of_all(names),
             Some(Returns::Value(field)) => PropertyMap::from([unknown(field)]),
             Some(Returns::Fields) | None => of_all(self.fields()),
@@ -69,11 +69,11 @@ impl EngineRequest {
     }
 
     /// Converts a result for Pulumi programs.
-    fn answer(&self, result: PropertyMap) -> Result<Answer, Failure> {
+    fn build_response(&self, result: PropertyMap) -> Result<InvokeOutcome, Failure> {
         let result = outputs::for_programs(result);
         match result.iter().find(|(_, property)| property.nesting() > wire::MAX_NESTING) {
-            None => Ok(Answer::Result(result)),
-            Some((name, _)) => Err(self.failed(&[format!(
+            None => Ok(InvokeOutcome::Success(result)),
+            Some((name, _)) => Err(self.provider_failure(&[format!(
                 "output `{name}` exceeds the maximum nesting depth of {} levels",
                 wire::MAX_NESTING
             )])),
@@ -81,8 +81,8 @@ impl EngineRequest {
     }
 
     /// Converts a result to properties, copying secret marks from the configuration.
-    fn result_of(&self, value: &Value, config: &Value) -> PropertyMap {
-        let marked = self.marked(value, config, &Value::null(config.ty()));
+    fn result_properties(&self, value: &Value, config: &Value) -> PropertyMap {
+        let marked = self.copy_secret_marks(value, config, &Value::null(config.ty()));
         outputs::root(&marked, self.fields())
     }
 }

@@ -40,9 +40,9 @@ pub(super) enum IdOrigin {
 
 /// What a replacement does with an attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Fate {
-    Changes,
-    Stays,
+enum AttributeChange {
+    Changed,
+    Unchanged,
     /// The provider chooses the value.
     Computed,
 }
@@ -62,18 +62,20 @@ impl Comparison<'_> {
     pub(super) fn conflict(&self, identity: Option<&IdentitySchema>) -> Option<Conflict> {
         let origin = self.id_origin();
         let identity = identity.map_or(&[][..], |schema| &schema.attributes);
-        let fate_of = |name: &str| self.fields.by_terraform(name).map(|field| self.fate(field));
+        let fate_of = |name: &str| self.fields.by_terraform(name).map(|field| self.attribute_change(field));
         if origin == IdOrigin::ChangingInput
             || self.changes_scope()
-            || identity.iter().any(|attribute| fate_of(&attribute.name) == Some(Fate::Changes))
+            || identity.iter().any(|attribute| fate_of(&attribute.name) == Some(AttributeChange::Changed))
         {
             return None;
         }
         let required = identity.iter().filter(|attribute| attribute.required_for_import);
         let required: Vec<_> = required.map(|attribute| (&*attribute.name, fate_of(&attribute.name))).collect();
-        let same_identity = !required.is_empty() && required.iter().all(|(_, fate)| *fate == Some(Fate::Stays));
+        let same_identity =
+            !required.is_empty() && required.iter().all(|(_, fate)| *fate == Some(AttributeChange::Unchanged));
         // An identity can show that objects with one ID differ in something else, such as a revision.
-        let has_other_key = |(name, fate): &(&str, _)| *fate == Some(Fate::Computed) && !matches!(*name, "id" | "arn");
+        let has_other_key =
+            |(name, fate): &(&str, _)| *fate == Some(AttributeChange::Computed) && !matches!(*name, "id" | "arn");
         let same_id = origin == IdOrigin::StableInputs && !required.iter().any(has_other_key);
         match self.unchanged_name() {
             Some(name) if same_identity || same_id || !self.changes_container() => Some(Conflict::Name(name)),
@@ -85,7 +87,8 @@ impl Comparison<'_> {
     /// Removes the old attributes from the ID, longest first, and classifies the rest.
     pub(super) fn id_origin(&self) -> IdOrigin {
         let Some(id) = self.id else { return IdOrigin::Generated };
-        let mut parts: Vec<_> = self.scalars().filter(|(_, fate, old)| *fate != Fate::Computed || old != id).collect();
+        let mut parts: Vec<_> =
+            self.scalars().filter(|(_, fate, old)| *fate != AttributeChange::Computed || old != id).collect();
         // Of two attributes with one value, the ID may hold the one that changes, unless the other is the name.
         parts.sort_by_key(|(field, fate, old)| (Reverse(old.len()), &*field.terraform != "name", *fate));
         let (mut rest, mut has_input, mut has_computed) = (id.to_owned(), false, false);
@@ -93,10 +96,12 @@ impl Comparison<'_> {
             let Some(start) = find_word(&rest, &old) else { continue };
             rest.replace_range(start..start + old.len(), " ");
             match fate {
-                Fate::Changes => return IdOrigin::ChangingInput,
+                AttributeChange::Changed => return IdOrigin::ChangingInput,
                 // A number can equal a serial ID by coincidence.
-                Fate::Stays => has_input |= self.old.attribute(&field.terraform).and_then(Value::as_str).is_some(),
-                Fate::Computed => has_computed = true,
+                AttributeChange::Unchanged => {
+                    has_input |= self.old.attribute(&field.terraform).and_then(Value::as_str).is_some()
+                }
+                AttributeChange::Computed => has_computed = true,
             }
         }
         // A path has fixed words between its inputs, as in `auth/BACKEND/role/NAME`.
@@ -110,21 +115,21 @@ impl Comparison<'_> {
     }
 
     /// The top-level strings, numbers and booleans of the old object.
-    fn scalars(&self) -> impl Iterator<Item = (&Field, Fate, String)> {
+    fn scalars(&self) -> impl Iterator<Item = (&Field, AttributeChange, String)> {
         self.fields.fields().filter_map(|field| {
             let old = scalar(self.old.attribute(&field.terraform)?)?;
-            Some((field, self.fate(field), old))
+            Some((field, self.attribute_change(field), old))
         })
     }
 
-    fn fate(&self, field: &Field) -> Fate {
+    fn attribute_change(&self, field: &Field) -> AttributeChange {
         let path = Path::root().attribute(&*field.terraform);
         if field.computed && !self.is_configured(&path) {
-            Fate::Computed
-        } else if self.stays(&path) {
-            Fate::Stays
+            AttributeChange::Computed
+        } else if self.is_unchanged(&path) {
+            AttributeChange::Unchanged
         } else {
-            Fate::Changes
+            AttributeChange::Changed
         }
     }
 
@@ -133,7 +138,7 @@ impl Comparison<'_> {
     }
 
     /// Whether a scalar keeps its value. Null and the empty string both mean that it is unset.
-    fn stays(&self, path: &Path) -> bool {
+    fn is_unchanged(&self, path: &Path) -> bool {
         let [old, new] = [self.old, self.planned].map(|object| path.find(object));
         let is_known = new.is_none_or(|new| new.is_known() && new.children().next().is_none());
         is_known && old.and_then(scalar) == new.and_then(scalar)
@@ -141,7 +146,7 @@ impl Comparison<'_> {
 
     fn unchanged_name(&self) -> Option<Path> {
         let mut names = name_owners().into_iter().map(|owner| owner.attribute("name"));
-        names.find(|name| self.is_configured(name) && self.stays(name))
+        names.find(|name| self.is_configured(name) && self.is_unchanged(name))
     }
 
     fn changes_scope(&self) -> bool {
@@ -149,12 +154,12 @@ impl Comparison<'_> {
         // The provider's default for an unset scope can be unknown in the plan of a new object.
         let is_default =
             |scope: &Path| !self.is_configured(scope) && scope.find(self.planned).is_some_and(|new| !new.is_known());
-        scopes.any(|scope| !self.stays(&scope) && !is_default(&scope))
+        scopes.any(|scope| !self.is_unchanged(&scope) && !is_default(&scope))
     }
 
     /// Whether the replacement may move the object into another one, where its name is free.
     fn changes_container(&self) -> bool {
-        let computed: Vec<_> = self.scalars().filter(|(_, fate, _)| *fate == Fate::Computed).collect();
+        let computed: Vec<_> = self.scalars().filter(|(_, fate, _)| *fate == AttributeChange::Computed).collect();
         self.forced.iter().filter_map(Path::first_attribute).any(|name| {
             let old = self.old.attribute(name).and_then(Value::as_str).unwrap_or_default();
             REFERENCE_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))

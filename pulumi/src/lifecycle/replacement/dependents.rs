@@ -65,7 +65,7 @@ impl EngineRequest {
     }
 
     fn track_replacement(&self, old_outputs: &PropertyMap, gone: bool) {
-        let outputs = Digest::of_properties(old_outputs);
+        let outputs = Digest::from_properties(old_outputs);
         self.track(|progress| progress.replaces = Some(outputs));
         self.deployment.objects.begin_replacement(&self.subject.urn, outputs, gone);
         self.publish_objects();
@@ -73,7 +73,7 @@ impl EngineRequest {
 
     fn forecast_outputs(&self, old_outputs: &PropertyMap, plan: &Plan) -> Outputs {
         let (old, _) = inputs::root(old_outputs, self.fields(), inputs::Origin::State);
-        let id = self.own_id(&old);
+        let id = self.id_attribute(&old);
         let origin = self.compare(&old, id.as_deref(), plan).id_origin();
         let mut staying = leaves(&plan.planned);
         staying.extend(id.clone().filter(|_| origin == IdOrigin::StableInputs));
@@ -124,7 +124,7 @@ impl EngineRequest {
                 Err(failure) => return Err(failure),
             }
         }
-        self.keep_dependent(edit, &forecast, is_skipped);
+        self.retain_dependent(edit, &forecast, is_skipped);
         Ok(no_changes())
     }
 
@@ -158,7 +158,7 @@ impl EngineRequest {
     }
 
     /// Arranges for a dependent to be read before its next Diff, and reports that it may be lost.
-    fn keep_dependent(&self, edit: &Edit<'_>, forecast: &Forecast, is_skipped: bool) {
+    fn retain_dependent(&self, edit: &Edit<'_>, forecast: &Forecast, is_skipped: bool) {
         if forecast.risk == Risk::None || self.is_state_only() {
             return;
         }

@@ -20,7 +20,7 @@ use crate::deployment::objects::{
 };
 use crate::errors::Failure;
 use crate::lifecycle::plan::Plan;
-use crate::lifecycle::prior::Prior;
+use crate::lifecycle::prior::PriorState;
 use crate::lifecycle::{Edit, EngineRequest};
 use crate::property_value::{PropertyMap, PropertyValue};
 
@@ -35,7 +35,7 @@ impl EngineRequest {
         if self.is_state_only() || (stage != Stage::Applied && replaces.is_some()) {
             return;
         }
-        let guarded = Arc::new(Guarded {
+        let guarded = Arc::new(GuardedResource {
             request: self.follow_up(PulumiMethod::Update),
             outputs: edit.outputs.clone(),
             old_inputs: if stage == Stage::Applied { edit.inputs } else { edit.old_inputs }.clone(),
@@ -63,7 +63,7 @@ impl EngineRequest {
         let references = strings.chain(self.short_name(outputs, "id")).filter(|_| self.is_bridged());
         Footprint {
             object: self.object_key(outputs),
-            references: references.map(|string| Digest::of([string])).collect(),
+            references: references.map(|string| Digest::from_parts([string])).collect(),
             inputs: InputSummary::new(&self.type_name, self.fields(), inputs),
         }
     }
@@ -82,25 +82,29 @@ impl EngineRequest {
     pub(in crate::lifecycle) async fn watch_related(&self, edit: &Edit<'_>) -> Result<Vec<Watch>, Failure> {
         let deletion = Deletion {
             urn: self.subject.urn.clone(),
-            outputs: Digest::of_properties(edit.outputs),
+            outputs: Digest::from_properties(edit.outputs),
             footprint: self.footprint(edit.outputs, edit.old_inputs),
         };
         let group = self.peer_group();
         let watches = self.deployment.peers.watch(group.as_deref(), &self.deployment.objects, &deletion).await;
-        watches.map_err(|reason| self.failed(&[reason]))
+        watches.map_err(|reason| self.provider_failure(&[reason]))
     }
 
     /// Deletes an object unless another resource refers to it, then restores the watched objects.
-    pub(in crate::lifecycle) async fn destroy_watched(&self, old: Prior, watches: Vec<Watch>) -> Result<(), Failure> {
+    pub(in crate::lifecycle) async fn destroy_watched(
+        &self,
+        old: PriorState,
+        watches: Vec<Watch>,
+    ) -> Result<(), Failure> {
         let related: Vec<_> = watches.iter().flat_map(|watch| &watch.report.related).cloned().collect();
         let mut kept = None;
         if !related.is_empty() {
-            match self.look(&old).await {
+            match self.read_state(&old).await {
                 Ok(None) => return Ok(()),
                 Ok(Some(found)) => {
                     let found = self.observation(&found);
                     if let Some(Observation { name, .. }) = related.iter().find(|other| other.is_same_object(&found)) {
-                        self.inform(&format!("kept the remote object, because {name:?} now manages it"));
+                        self.info_once(&format!("kept the remote object, because {name:?} now manages it"));
                         kept = Some(found);
                     }
                 }
@@ -111,15 +115,15 @@ impl EngineRequest {
         // A deletion that fails may have done part of its work.
         let mut result = if kept.is_some() { Ok(()) } else { self.destroy(old).await };
         for watch in watches {
-            result = result.and((watch.restore)(kept.clone()).await.map_err(|reason| self.failed(&[reason])));
+            result = result.and((watch.restore)(kept.clone()).await.map_err(|reason| self.provider_failure(&[reason])));
         }
         result
     }
 
-    fn observation(&self, found: &Prior) -> Observation {
+    fn observation(&self, found: &PriorState) -> Observation {
         let digest = |value: &Value| {
             let json = json::to_json(&value.clone().without_marks_deep(), &value.ty()).ok()?;
-            Some(Digest::of([&*self.type_name, &json.to_string()]))
+            Some(Digest::from_parts([&*self.type_name, &json.to_string()]))
         };
         let identity = found.identity.as_ref().filter(|identity| identity.children().any(|part| !part.is_null()));
         Observation {
@@ -132,7 +136,7 @@ impl EngineRequest {
 }
 
 /// A resource whose object must survive the deployment's deletions.
-struct Guarded {
+struct GuardedResource {
     request: EngineRequest,
     outputs: PropertyMap,
     /// The inputs that produced `outputs`.
@@ -141,10 +145,10 @@ struct Guarded {
     ignored: Vec<PropertyPath>,
     stage: Stage,
     /// The object before the first deletion. A later read may show damage that is about to be repaired.
-    baseline: Mutex<Option<Prior>>,
+    baseline: Mutex<Option<PriorState>>,
 }
 
-impl Guarded {
+impl GuardedResource {
     async fn observe(self: Arc<Self>, relation: Relation) -> Result<Option<(Observation, Restore)>, String> {
         let (request, name) = (&self.request, &self.request.subject.name);
         if relation.is_deferred {
@@ -157,7 +161,7 @@ impl Guarded {
         let read = self.read().await.map(|(stored, found)| (stored, found.or_else(|| baseline.clone())));
         let (stored, before) = match read {
             Ok((stored, Some(before))) => (stored, before),
-            Ok((_, None)) if is_retry => return Err(self.unresolved("no longer exists, so nothing was deleted")),
+            Ok((_, None)) if is_retry => return Err(self.unresolved_error("no longer exists, so nothing was deleted")),
             Err(error) if relation.same_id => {
                 return Err(format!("{name:?} has the same ID and could not be read, so nothing was deleted: {error}"));
             }
@@ -168,7 +172,7 @@ impl Guarded {
             }
         };
         if is_retry && baseline.is_none() && !matches!(self.repair_plan(&stored, &before).await, Ok(None)) {
-            return Err(self.unresolved("differs from its stored state, so nothing was deleted"));
+            return Err(self.unresolved_error("differs from its stored state, so nothing was deleted"));
         }
         let mut observation = request.observation(&before);
         if !request.is_bridged() && !relation.replaces {
@@ -179,14 +183,14 @@ impl Guarded {
         let (guarded, observed) = (Arc::clone(&self), observation.clone());
         let restore: Restore = Box::new(move |kept| match kept {
             None => guarded.restore().boxed(),
-            Some(kept) if kept.is_same_object(&observed) => guarded.take_over().boxed(),
+            Some(kept) if kept.is_same_object(&observed) => guarded.converge().boxed(),
             Some(_) => std::future::ready(Ok(())).boxed(),
         });
         Ok(Some((observation, restore)))
     }
 
     /// Removes from a kept object whatever only the deleted resource declared, such as a privilege.
-    async fn take_over(self: Arc<Self>) -> Result<(), String> {
+    async fn converge(self: Arc<Self>) -> Result<(), String> {
         let _baseline = self.baseline.lock().await;
         let converge = async {
             let (stored, Some(found)) = self.read().await? else { return Ok(false) };
@@ -201,14 +205,16 @@ impl Guarded {
         match converge.await {
             Ok(true) => {}
             Ok(false) => self.check_in_next_update(),
-            Err(error) => return Err(self.unresolved(&format!("could not be updated to match its inputs: {error}"))),
+            Err(error) => {
+                return Err(self.unresolved_error(&format!("could not be updated to match its inputs: {error}")));
+            }
         }
         Ok(())
     }
 
-    async fn read(&self) -> Result<(Prior, Option<Prior>), Failure> {
-        let stored = self.request.prior(&self.outputs, &self.old_inputs).await?;
-        let found = self.request.look(&stored).await?;
+    async fn read(&self) -> Result<(PriorState, Option<PriorState>), Failure> {
+        let stored = self.request.prior_state(&self.outputs, &self.old_inputs).await?;
+        let found = self.request.read_state(&stored).await?;
         Ok((stored, found))
     }
 
@@ -216,10 +222,10 @@ impl Guarded {
         let name = &self.request.subject.name;
         let baseline = self.baseline.lock().await;
         let Some(before) = baseline.as_ref().filter(|_| self.stage != Stage::Changing) else { return Ok(()) };
-        let mut after = self.request.look(before).await;
+        let mut after = self.request.read_state(before).await;
         if matches!(after, Ok(None)) {
             tokio::time::sleep(CONFIRMATION_DELAY).await;
-            after = self.request.look(before).await;
+            after = self.request.read_state(before).await;
         }
         let Ok(after) = after else {
             self.check_in_next_update();
@@ -238,12 +244,14 @@ impl Guarded {
                 ));
                 Ok(())
             }
-            Err(error) => Err(self.unresolved(&format!("was {damage} by the deletion, and was not restored: {error}"))),
+            Err(error) => {
+                Err(self.unresolved_error(&format!("was {damage} by the deletion, and was not restored: {error}")))
+            }
         }
     }
 
     /// Restores the object's inputs. Returns whether that was necessary.
-    async fn update(&self, before: &Prior, after: &Prior) -> Result<bool, Failure> {
+    async fn update(&self, before: &PriorState, after: &PriorState) -> Result<bool, Failure> {
         match self.repair_plan(before, after).await? {
             None => Ok(false),
             Some(plan) if plan.action == Action::Update => self.request.apply(plan, &self.inputs).await.map(|_| true),
@@ -252,7 +260,7 @@ impl Guarded {
     }
 
     /// Creates the object again. Delete returns no state, so the stored state must lead to the new object.
-    async fn recreate(&self, before: &Prior) -> Result<bool, Failure> {
+    async fn recreate(&self, before: &PriorState) -> Result<bool, Failure> {
         let request = &self.request;
         request.mark_deleted(&self.outputs);
         let created = request.apply(request.plan_creation(self.inputs.clone()).await?, &self.inputs).await;
@@ -262,15 +270,15 @@ impl Guarded {
             Err(_) => return created.map(|_| true),
         };
         let has_same_id = request.object_key(outputs) == request.object_key(&self.outputs);
-        if created.is_ok() && (has_same_id || matches!(request.look(before).await, Ok(Some(_)))) {
+        if created.is_ok() && (has_same_id || matches!(request.read_state(before).await, Ok(Some(_)))) {
             return Ok(true);
         }
-        request.destroy(request.prior(outputs, &self.inputs).await?).await?;
+        request.destroy(request.prior_state(outputs, &self.inputs).await?).await?;
         Err(Failure::Provider(created.map_or_else(|error| error.to_string(), |_| "it would get another ID".to_owned())))
     }
 
     /// The plan that restores the object, if its inputs differ from `expected` and the provider considers that a change.
-    async fn repair_plan(&self, expected: &Prior, found: &Prior) -> Result<Option<Plan>, Failure> {
+    async fn repair_plan(&self, expected: &PriorState, found: &PriorState) -> Result<Option<Plan>, Failure> {
         let request = &self.request;
         let intact = request.fields().fields().filter(|field| field.is_input()).all(|field| {
             let values = expected.value.attribute(&field.terraform).zip(found.value.attribute(&field.terraform));
@@ -280,11 +288,11 @@ impl Guarded {
     }
 
     /// Plans the resource's inputs for the `found` object. Returns `None` if nothing would change.
-    async fn plan_inputs(&self, expected: &Prior, found: &Prior) -> Result<Option<Plan>, Failure> {
+    async fn plan_inputs(&self, expected: &PriorState, found: &PriorState) -> Result<Option<Plan>, Failure> {
         let request = &self.request;
         let mut inputs = self.inputs.clone();
         assets::load(&mut inputs).await?;
-        let config = request.config_over(inputs, &expected.value, &self.ignored)?;
+        let config = request.config_with_prior(inputs, &expected.value, &self.ignored)?;
         Ok(Some(request.plan(found.clone(), config).await?).filter(|plan| plan.action != Action::NoOp))
     }
 
@@ -293,7 +301,7 @@ impl Guarded {
     }
 
     /// The error for an object that only another update can restore.
-    fn unresolved(&self, problem: &str) -> String {
+    fn unresolved_error(&self, problem: &str) -> String {
         self.check_in_next_update();
         format!(
             "the object of {:?} {problem}\nhint: run `pulumi up` again on this machine to restore it, or \

@@ -26,11 +26,11 @@ impl EngineRequest {
         }
         let default = if self.is_bridged() { ReplacementOrder::CreateFirst } else { ReplacementOrder::Terraform };
         match self.package.options.replacement_order.unwrap_or(default) {
-            ReplacementOrder::Terraform if self.is_bridged() && gets_another_name(plan) => None,
+            ReplacementOrder::Terraform if self.is_bridged() && changes_name(plan) => None,
             ReplacementOrder::Terraform => Some(DeleteFirst::PackageOrder),
             ReplacementOrder::CreateFirst if self.is_state_only() => None,
             ReplacementOrder::CreateFirst => {
-                let id = self.own_id(old);
+                let id = self.id_attribute(old);
                 let conflict = self.compare(old, id.as_deref(), plan).conflict(self.identity_schema())?;
                 Some(DeleteFirst::Conflict(match conflict {
                     Conflict::Name(path) => format!("`{}`", self.fields().to_pulumi(&path)),
@@ -54,14 +54,14 @@ impl EngineRequest {
         let names = self.fields().fields().filter(|field| field.is_autonamed());
         names
             .filter_map(|field| inputs.get(&*field.pulumi))
-            .any(|name| matches!(name.plain(), PropertyValue::String(name) if self.is_made_up(name)))
+            .any(|name| matches!(name.plain(), PropertyValue::String(name) if self.is_generated_name(name)))
     }
 
     /// Explains an order that differs from the package's usual one. It is not a warning, because the program may have
     /// chosen an order, which the engine does not reveal.
     pub(super) async fn explain_order(&self) {
         if let Some(DeleteFirst::Conflict(common)) = self.progress().deletes_first {
-            self.inform(&format!(
+            self.info_once(&format!(
                 "the replacement of {:?} has the same {common}, so by default the old object is deleted first",
                 self.subject.name
             ));
@@ -94,7 +94,7 @@ impl EngineRequest {
 }
 
 /// Whether `name` or Kubernetes' `metadata.name` is generated again, or changes and forces the replacement.
-fn gets_another_name(plan: &Plan) -> bool {
+fn changes_name(plan: &Plan) -> bool {
     [Path::root(), Path::root().attribute("metadata").index(0)].iter().any(|owner| {
         let name = owner.clone().attribute("name");
         let is_set = |path: &Path| path.find(&plan.config).is_some_and(|value| !value.is_null());

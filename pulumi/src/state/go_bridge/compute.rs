@@ -4,14 +4,14 @@ use denobridge_core::cty::{Type, Value, ValueKind, json};
 use denobridge_sdk_gen::{ObjectNames, Shape};
 use serde_json::Value as Json;
 
-use super::delta::{Delta, ObjectDelta, is_exactly};
-use super::{RESERVED, TIMEOUTS, Whole, is_unset};
+use super::delta::{Delta, ObjectDelta, is_exact};
+use super::{RESERVED, StatePair, TIMEOUTS, is_unset};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::state::names::nearest_terraform_name;
 
 /// Computes the same delta as the Go bridge.
-pub(super) fn whole(state: &Whole<'_>) -> Delta {
-    let mut delta = object(state.value, state.outputs, state.names);
+pub(super) fn compute_delta(state: &StatePair<'_>) -> Delta {
+    let mut delta = object_delta(state.value, state.outputs, state.names);
     for field in state.names.fields().filter(|field| &*field.terraform == TIMEOUTS) {
         if is_unset(field, state.raw, state.outputs) {
             delta.parts.remove(&*field.pulumi);
@@ -21,11 +21,11 @@ pub(super) fn whole(state: &Whole<'_>) -> Delta {
 }
 
 /// A delta that embeds the entire state.
-pub(super) fn replaced(state: &Whole<'_>) -> Delta {
+pub(super) fn full_state_delta(state: &StatePair<'_>) -> Delta {
     Delta::Replace(Json::Object(state.raw.clone()))
 }
 
-fn object(value: &Value, entries: &PropertyMap, names: &ObjectNames) -> ObjectDelta {
+fn object_delta(value: &Value, entries: &PropertyMap, names: &ObjectNames) -> ObjectDelta {
     let mut delta = ObjectDelta::default();
     for field in names.fields() {
         let Some(value) = value.attribute(&field.terraform) else { continue };
@@ -34,8 +34,8 @@ fn object(value: &Value, entries: &PropertyMap, names: &ObjectNames) -> ObjectDe
             delta.renamed.insert(key.clone(), field.terraform.to_string());
         }
         let part = match entries.get(&key) {
-            Some(property) => part(property, value, &field.ty, &field.shape),
-            None => replace(value, &field.ty),
+            Some(property) => value_delta(property, value, &field.ty, &field.shape),
+            None => replace_delta(value, &field.ty),
         };
         delta.parts.insert(key, part);
     }
@@ -44,41 +44,41 @@ fn object(value: &Value, entries: &PropertyMap, names: &ObjectNames) -> ObjectDe
     delta
 }
 
-fn part(property: &PropertyValue, value: &Value, ty: &Type, shape: &Shape) -> Delta {
+fn value_delta(property: &PropertyValue, value: &Value, ty: &Type, shape: &Shape) -> Delta {
     let property = property.plain();
     // Only raw state records the type of a dynamic value.
     if *ty == Type::Dynamic {
-        return replace(value, ty);
+        return replace_delta(value, ty);
     }
     match (value.kind(), property) {
         (ValueKind::Null(_), PropertyValue::Null) => Delta::Natural,
         (ValueKind::String(text), PropertyValue::String(property)) if **text == **property => Delta::Natural,
         (ValueKind::Bool(value), PropertyValue::Bool(property)) if value == property => Delta::Natural,
-        (ValueKind::Number(number), PropertyValue::Number(double)) if is_exactly(*double, number) => Delta::Natural,
+        (ValueKind::Number(number), PropertyValue::Number(double)) if is_exact(*double, number) => Delta::Natural,
         (ValueKind::Number(_), PropertyValue::String(_)) => Delta::Number,
         (ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items), property) => {
-            elements(property, items, value, ty, shape)
+            collection_delta(property, items, value, ty, shape)
         }
         (ValueKind::Map(_, entries), PropertyValue::Object(properties)) if entries.len() == properties.len() => {
-            let (element_shape, element_type) = element(shape, ty, 0);
+            let (element_shape, element_type) = element_schema(shape, ty, 0);
             let parts = entries.iter().map(|(key, value)| {
                 let property = properties.get(&**key)?;
-                Some((key.to_string(), part(property, value, element_type, element_shape)))
+                Some((key.to_string(), value_delta(property, value, element_type, element_shape)))
             });
-            parts.collect::<Option<_>>().map_or_else(|| replace(value, ty), Delta::Map)
+            parts.collect::<Option<_>>().map_or_else(|| replace_delta(value, ty), Delta::Map)
         }
         (ValueKind::Object(_), PropertyValue::Object(properties)) => match shape {
-            Shape::Object(names) => Delta::Object(object(value, properties, names)),
-            _ => replace(value, ty),
+            Shape::Object(names) => Delta::Object(object_delta(value, properties, names)),
+            _ => replace_delta(value, ty),
         },
-        _ => replace(value, ty),
+        _ => replace_delta(value, ty),
     }
 }
 
-fn elements(property: &PropertyValue, items: &[Value], value: &Value, ty: &Type, shape: &Shape) -> Delta {
+fn collection_delta(property: &PropertyValue, items: &[Value], value: &Value, ty: &Type, shape: &Shape) -> Delta {
     let part_at = |index: usize, property: &PropertyValue, item: &Value| {
-        let (shape, ty) = element(shape, ty, index);
-        part(property, item, ty, shape)
+        let (shape, ty) = element_schema(shape, ty, index);
+        value_delta(property, item, ty, shape)
     };
     match (property, items) {
         (PropertyValue::Array(properties), items) if properties.len() == items.len() => {
@@ -90,12 +90,12 @@ fn elements(property: &PropertyValue, items: &[Value], value: &Value, ty: &Type,
         (property, [only]) if !matches!(property, PropertyValue::Array(_)) => {
             Delta::Plural(Box::new(part_at(0, property, only)))
         }
-        _ => replace(value, ty),
+        _ => replace_delta(value, ty),
     }
 }
 
 /// The shape and type of a collection's elements, or of one tuple element.
-fn element<'t>(shape: &'t Shape, ty: &'t Type, index: usize) -> (&'t Shape, &'t Type) {
+fn element_schema<'t>(shape: &'t Shape, ty: &'t Type, index: usize) -> (&'t Shape, &'t Type) {
     match (shape, ty) {
         (Shape::Tuple(shapes), Type::Tuple(types)) => {
             (shapes.get(index).unwrap_or(&Shape::Dynamic), types.get(index).unwrap_or(&Type::Dynamic))
@@ -104,7 +104,7 @@ fn element<'t>(shape: &'t Shape, ty: &'t Type, index: usize) -> (&'t Shape, &'t 
     }
 }
 
-fn replace(value: &Value, ty: &Type) -> Delta {
+fn replace_delta(value: &Value, ty: &Type) -> Delta {
     // A value that JSON cannot represent has no raw state, so this delta is never stored.
     Delta::Replace(json::to_json(value, ty).unwrap_or(Json::Null))
 }

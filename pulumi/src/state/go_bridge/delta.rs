@@ -17,8 +17,8 @@ use std::collections::BTreeMap;
 use serde_json::Value as Json;
 use thiserror::Error;
 
-use crate::property_value::wire::at;
-use crate::property_value::{PropertyMap, PropertyValue, Trail};
+use crate::property_value::wire::path_suffix;
+use crate::property_value::{ErrorPath, PropertyMap, PropertyValue};
 use crate::state::raw;
 use crate::translate::inputs;
 
@@ -54,11 +54,11 @@ pub(super) struct ObjectDelta {
     "output `{key}` in the stored state does not match the other outputs{}: {problem}\n\
      hint: if you edited the state manually, also remove `{key}` from this resource's outputs (`pulumi stack \
      export`, edit, `pulumi stack import`) to rebuild the state from the remaining outputs",
-    at(&.trail.path()),
+    path_suffix(&.trail.path()),
     key = super::DELTA
 )]
 pub struct DeltaError {
-    trail: Trail,
+    trail: ErrorPath,
     /// The cause. It never includes a value.
     pub problem: DeltaProblem,
 }
@@ -93,66 +93,68 @@ pub enum DeltaProblem {
 
 impl DeltaError {
     pub(super) fn new(problem: DeltaProblem) -> Self {
-        Self { trail: Trail::default(), problem }
+        Self { trail: ErrorPath::default(), problem }
     }
 
-    pub(super) fn inside_key(self, key: &str) -> Self {
-        Self { trail: self.trail.inside_key(key), ..self }
+    pub(super) fn prepend_key(self, key: &str) -> Self {
+        Self { trail: self.trail.prepend_key(key), ..self }
     }
 
-    pub(super) fn inside_index(self, index: usize) -> Self {
-        Self { trail: self.trail.inside_index(index), ..self }
+    pub(super) fn prepend_index(self, index: usize) -> Self {
+        Self { trail: self.trail.prepend_index(index), ..self }
     }
 }
 
 impl Delta {
     /// The delta as an output.
     pub(super) fn write(&self) -> PropertyValue {
-        secreted(self.bare())
+        mark_replacements_secret(self.encode())
     }
 
     fn is_natural(&self) -> bool {
         matches!(self, Self::Natural)
     }
 
-    fn bare(&self) -> PropertyValue {
+    fn encode(&self) -> PropertyValue {
         let (kind, content) = match self {
             Self::Natural => return PropertyValue::Object(PropertyMap::new()),
-            Self::Object(object) => ("obj", object.bare()),
-            Self::Map(parts) => ("map", members("el", parts.iter().map(|(key, part)| (key.clone(), part)))),
-            Self::Array(parts) => ("arr", members("el", parts.iter().map(|(index, part)| (index.to_string(), part)))),
-            Self::Plural(inner) => ("plu", PropertyMap::from([("i".to_owned(), inner.bare())])),
+            Self::Object(object) => ("obj", object.encode()),
+            Self::Map(parts) => ("map", encode_children("el", parts.iter().map(|(key, part)| (key.clone(), part)))),
+            Self::Array(parts) => {
+                ("arr", encode_children("el", parts.iter().map(|(index, part)| (index.to_string(), part))))
+            }
+            Self::Plural(inner) => ("plu", PropertyMap::from([("i".to_owned(), inner.encode())])),
             Self::Number => ("num", PropertyMap::new()),
             Self::Asset => ("asset", PropertyMap::new()),
-            Self::Replace(raw) => ("replace", replacement(raw)),
+            Self::Replace(raw) => ("replace", encode_replacement(raw)),
         };
         PropertyValue::Object(PropertyMap::from([(kind.to_owned(), PropertyValue::Object(content))]))
     }
 
     /// Reads a delta from an output.
     pub(super) fn read(property: &PropertyValue) -> Result<Self, DeltaError> {
-        let PropertyValue::Object(entries) = property.plain() else { return form("content") };
+        let PropertyValue::Object(entries) = property.plain() else { return format_error("content") };
         // At most one kind is present.
         for (kind, content) in entries {
-            let parts = |name| parts(content, name, |key, part| Ok((key.to_owned(), Self::read(part)?)));
+            let parts = |name| decode_children(content, name, |key, part| Ok((key.to_owned(), Self::read(part)?)));
             return Ok(match kind.as_str() {
                 "obj" => Self::Object(ObjectDelta {
-                    ignored: texts(content, "ignored")?,
-                    renamed: renamed(content)?,
+                    ignored: decode_strings(content, "ignored")?,
+                    renamed: decode_renames(content)?,
                     parts: parts("ps")?,
                 }),
                 "map" => Self::Map(parts("el")?),
-                "arr" => Self::Array(self::parts(content, "el", |key, part| {
+                "arr" => Self::Array(self::decode_children(content, "el", |key, part| {
                     let index = key.parse().map_err(|_| DeltaError::new(DeltaProblem::Form("element index")))?;
                     Ok((index, Self::read(part)?))
                 })?),
-                "plu" => Self::Plural(Box::new(match member(content, "i")? {
+                "plu" => Self::Plural(Box::new(match get_field(content, "i")? {
                     Some(inner) => Self::read(inner)?,
                     None => Self::Natural,
                 })),
                 "num" => Self::Number,
                 "asset" => Self::Asset,
-                "replace" => Self::Replace(replaced(content)?),
+                "replace" => Self::Replace(decode_replacement(content)?),
                 _ => continue,
             });
         }
@@ -161,9 +163,9 @@ impl Delta {
 }
 
 impl ObjectDelta {
-    fn bare(&self) -> PropertyMap {
+    fn encode(&self) -> PropertyMap {
         let text = |text: &String| PropertyValue::String(text.clone());
-        let mut content = members("ps", self.parts.iter().map(|(key, part)| (key.clone(), part)));
+        let mut content = encode_children("ps", self.parts.iter().map(|(key, part)| (key.clone(), part)));
         if !self.renamed.is_empty() {
             let renamed = self.renamed.iter().map(|(key, name)| (key.clone(), text(name)));
             content.insert("renamed".to_owned(), PropertyValue::Object(renamed.collect()));
@@ -177,9 +179,9 @@ impl ObjectDelta {
 }
 
 /// Encodes the child deltas, if there are any.
-fn members<'d>(name: &str, parts: impl Iterator<Item = (String, &'d Delta)>) -> PropertyMap {
+fn encode_children<'d>(name: &str, parts: impl Iterator<Item = (String, &'d Delta)>) -> PropertyMap {
     let parts: PropertyMap =
-        parts.filter(|(_, part)| !part.is_natural()).map(|(key, part)| (key, part.bare())).collect();
+        parts.filter(|(_, part)| !part.is_natural()).map(|(key, part)| (key, part.encode())).collect();
     if parts.is_empty() {
         PropertyMap::new()
     } else {
@@ -187,9 +189,9 @@ fn members<'d>(name: &str, parts: impl Iterator<Item = (String, &'d Delta)>) -> 
     }
 }
 
-fn replacement(raw: &Json) -> PropertyMap {
+fn encode_replacement(raw: &Json) -> PropertyMap {
     let mut exact = true;
-    let property = rounded(raw, &mut exact);
+    let property = json_to_property(raw, &mut exact);
     let mut content = PropertyMap::from([("raw".to_owned(), property)]);
     if !exact {
         content.insert(TEXT.to_owned(), PropertyValue::String(raw.to_string()));
@@ -198,7 +200,7 @@ fn replacement(raw: &Json) -> PropertyMap {
 }
 
 /// Converts JSON to a property, and clears `exact` if precision is lost.
-fn rounded(raw: &Json, exact: &mut bool) -> PropertyValue {
+fn json_to_property(raw: &Json, exact: &mut bool) -> PropertyValue {
     match raw {
         Json::Null => PropertyValue::Null,
         Json::Bool(value) => PropertyValue::Bool(*value),
@@ -209,87 +211,87 @@ fn rounded(raw: &Json, exact: &mut bool) -> PropertyValue {
             // A number outside the range of doubles becomes a string, which providers accept as a number.
             double.map_or_else(|| PropertyValue::String(number.to_string()), PropertyValue::Number)
         }
-        Json::Array(items) => PropertyValue::Array(items.iter().map(|item| rounded(item, exact)).collect()),
-        Json::Object(entries) => {
-            PropertyValue::Object(entries.iter().map(|(key, value)| (key.clone(), rounded(value, exact))).collect())
-        }
+        Json::Array(items) => PropertyValue::Array(items.iter().map(|item| json_to_property(item, exact)).collect()),
+        Json::Object(entries) => PropertyValue::Object(
+            entries.iter().map(|(key, value)| (key.clone(), json_to_property(value, exact))).collect(),
+        ),
     }
 }
 
-fn replaced(content: &PropertyValue) -> Result<Json, DeltaError> {
-    match member(content, TEXT)?.map(PropertyValue::plain) {
-        None => Ok(member(content, "raw")?.map_or(Json::Null, raw::natural)),
+fn decode_replacement(content: &PropertyValue) -> Result<Json, DeltaError> {
+    match get_field(content, TEXT)?.map(PropertyValue::plain) {
+        None => Ok(get_field(content, "raw")?.map_or(Json::Null, raw::untyped_json)),
         Some(PropertyValue::String(text)) => denobridge_core::cty::json::parse(text.as_bytes())
             .map_err(|_| DeltaError::new(DeltaProblem::Form("`replace`"))),
-        Some(_) => form("`replace`"),
+        Some(_) => format_error("`replace`"),
     }
 }
 
 /// Marks every object with a `replace` key as secret.
-fn secreted(value: PropertyValue) -> PropertyValue {
+fn mark_replacements_secret(value: PropertyValue) -> PropertyValue {
     match value {
         PropertyValue::Object(entries) if entries.contains_key("replace") => {
             PropertyValue::Object(entries).into_secret()
         }
-        PropertyValue::Object(entries) => {
-            PropertyValue::Object(entries.into_iter().map(|(key, value)| (key, secreted(value))).collect())
-        }
+        PropertyValue::Object(entries) => PropertyValue::Object(
+            entries.into_iter().map(|(key, value)| (key, mark_replacements_secret(value))).collect(),
+        ),
         other => other,
     }
 }
 
-fn form<T>(what: &'static str) -> Result<T, DeltaError> {
+fn format_error<T>(what: &'static str) -> Result<T, DeltaError> {
     Err(DeltaError::new(DeltaProblem::Form(what)))
 }
 
-fn member<'d>(content: &'d PropertyValue, name: &str) -> Result<Option<&'d PropertyValue>, DeltaError> {
+fn get_field<'d>(content: &'d PropertyValue, name: &str) -> Result<Option<&'d PropertyValue>, DeltaError> {
     match content.plain() {
         PropertyValue::Object(content) => Ok(content.get(name)),
-        _ => form("content"),
+        _ => format_error("content"),
     }
 }
 
-fn parts<K: Ord>(
+fn decode_children<K: Ord>(
     content: &PropertyValue,
     name: &'static str,
     read: impl Fn(&str, &PropertyValue) -> Result<(K, Delta), DeltaError>,
 ) -> Result<BTreeMap<K, Delta>, DeltaError> {
-    match member(content, name)?.map(PropertyValue::plain) {
+    match get_field(content, name)?.map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => Ok(BTreeMap::new()),
         Some(PropertyValue::Object(parts)) => {
-            parts.iter().map(|(key, part)| read(key, part).map_err(|error| error.inside_key(key))).collect()
+            parts.iter().map(|(key, part)| read(key, part).map_err(|error| error.prepend_key(key))).collect()
         }
-        Some(_) => form("parts"),
+        Some(_) => format_error("parts"),
     }
 }
 
-fn renamed(content: &PropertyValue) -> Result<BTreeMap<String, String>, DeltaError> {
-    let names = match member(content, "renamed")?.map(PropertyValue::plain) {
+fn decode_renames(content: &PropertyValue) -> Result<BTreeMap<String, String>, DeltaError> {
+    let names = match get_field(content, "renamed")?.map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => return Ok(BTreeMap::new()),
         Some(PropertyValue::Object(names)) => names,
-        Some(_) => return form("`renamed`"),
+        Some(_) => return format_error("`renamed`"),
     };
     let names = names.iter().map(|(key, name)| match name.plain() {
         PropertyValue::String(name) => Ok((key.clone(), name.clone())),
-        _ => form("`renamed`"),
+        _ => format_error("`renamed`"),
     });
     names.collect()
 }
 
-fn texts(content: &PropertyValue, name: &'static str) -> Result<Vec<String>, DeltaError> {
-    let items = match member(content, name)?.map(PropertyValue::plain) {
+fn decode_strings(content: &PropertyValue, name: &'static str) -> Result<Vec<String>, DeltaError> {
+    let items = match get_field(content, name)?.map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => return Ok(Vec::new()),
         Some(PropertyValue::Array(items)) => items,
-        Some(_) => return form("`ignored`"),
+        Some(_) => return format_error("`ignored`"),
     };
     let items = items.iter().map(|item| match item.plain() {
         PropertyValue::String(text) => Ok(text.clone()),
-        _ => form("`ignored`"),
+        _ => format_error("`ignored`"),
     });
     items.collect()
 }
 
 /// Whether the double's decimal representation equals the number.
-pub(super) fn is_exactly(double: f64, number: &denobridge_core::cty::Number) -> bool {
+pub(super) fn is_exact(double: f64, number: &denobridge_core::cty::Number) -> bool {
     inputs::exact(double).as_ref() == Some(number)
 }

@@ -8,10 +8,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value as Json};
 
-use crate::state::{Kept, KeptIdentity, StateError};
+use crate::state::{StateError, StateMetadata, StoredIdentity};
 
 /// Serializes the record. Returns `None` if it is empty.
-pub(super) fn write(kept: &Kept) -> Option<String> {
+pub(super) fn write(kept: &StateMetadata) -> Option<String> {
     let mut meta = Map::new();
     if !kept.private.is_empty() {
         meta.insert("private_state".to_owned(), Json::from(STANDARD.encode(&kept.private)));
@@ -29,7 +29,7 @@ pub(super) fn write(kept: &Kept) -> Option<String> {
 }
 
 /// Parses the record.
-pub(super) fn read(meta: Option<Map<String, Json>>) -> Result<Kept, StateError> {
+pub(super) fn read(meta: Option<Map<String, Json>>) -> Result<StateMetadata, StateError> {
     let meta = meta.unwrap_or_default();
     let private = match meta.get("private_state") {
         None | Some(Json::Null) => Some(Vec::new()),
@@ -38,12 +38,12 @@ pub(super) fn read(meta: Option<Map<String, Json>>) -> Result<Kept, StateError> 
     let identity_version = version(&meta, "identity_schema_version")
         .ok_or(StateError::Meta("`identity_schema_version` is not an integer"))?;
     let identity = meta.get("identity").filter(|raw| !raw.is_null());
-    Ok(Kept {
+    Ok(StateMetadata {
         schema_version: version(&meta, "schema_version")
             .ok_or(StateError::Meta("`schema_version` is not an integer"))?,
         private: private.ok_or(StateError::Meta("`private_state` is not base64"))?.into(),
         private_is_secret: false,
-        identity: identity.map(|raw| KeptIdentity { schema_version: identity_version, raw: raw.clone() }),
+        identity: identity.map(|raw| StoredIdentity { schema_version: identity_version, raw: raw.clone() }),
     })
 }
 

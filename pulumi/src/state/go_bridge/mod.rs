@@ -28,7 +28,7 @@ use serde_json::{Map, Value as Json};
 
 use self::delta::Delta;
 pub use self::delta::{DeltaError, DeltaProblem};
-use super::{Kept, META, StateError, Stored, raw, record};
+use super::{DecodedState, META, StateError, StateMetadata, parse_record, raw};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::inputs;
 
@@ -42,12 +42,17 @@ const RESERVED: [&str; 3] = [META, DELTA, "__defaults"];
 const TIMEOUTS: &str = "timeouts";
 
 /// Builds the metadata records for a state.
-pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames, kept: &Kept) -> PropertyMap {
+pub(super) fn build_records(
+    value: &Value,
+    outputs: &PropertyMap,
+    names: &ObjectNames,
+    kept: &StateMetadata,
+) -> PropertyMap {
     let mut records = PropertyMap::new();
     if let Some(text) = meta::write(kept) {
         records.insert(META.to_owned(), PropertyValue::String(text));
     }
-    if let Some(delta) = delta_of(value, outputs, names) {
+    if let Some(delta) = select_delta(value, outputs, names) {
         records.insert(DELTA.to_owned(), delta);
     }
     records
@@ -55,24 +60,26 @@ pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames,
 
 /// Returns the first candidate that rebuilds the state exactly: the computed delta, then the entire state. Without
 /// either, readers convert the outputs using the schema.
-fn delta_of(value: &Value, outputs: &PropertyMap, names: &ObjectNames) -> Option<PropertyValue> {
+fn select_delta(value: &Value, outputs: &PropertyMap, names: &ObjectNames) -> Option<PropertyValue> {
     // A state with unknown values has no raw state.
-    let mut raw = raw::of_value(value, names).ok()?;
+    let mut raw = raw::from_value(value, names).ok()?;
     if names.by_terraform(TIMEOUTS).is_some_and(|field| is_unset(field, &raw, outputs)) {
         raw.remove(TIMEOUTS);
     }
-    let ways: [fn(&Whole<'_>) -> Delta; 2] = [compute::whole, compute::replaced];
-    let whole = Whole { value, raw: &raw, outputs, names };
-    ways.iter().map(|way| way(&whole).write()).find(|delta| fits(delta) && rebuilds(delta, outputs, &raw))
+    let ways: [fn(&StatePair<'_>) -> Delta; 2] = [compute::compute_delta, compute::full_state_delta];
+    let whole = StatePair { value, raw: &raw, outputs, names };
+    ways.iter()
+        .map(|way| way(&whole).write())
+        .find(|delta| is_within_limits(delta) && rebuilds_exactly(delta, outputs, &raw))
 }
 
 /// Whether the delta is within the decoder's limits.
-fn fits(delta: &PropertyValue) -> bool {
+fn is_within_limits(delta: &PropertyValue) -> bool {
     delta.nesting() <= wire::MAX_RECORD_NESTING
 }
 
 /// A state in both its Pulumi and Terraform representations.
-struct Whole<'s> {
+struct StatePair<'s> {
     value: &'s Value,
     raw: &'s Map<String, Json>,
     outputs: &'s PropertyMap,
@@ -83,20 +90,20 @@ fn is_unset(field: &Field, raw: &Map<String, Json>, outputs: &PropertyMap) -> bo
     raw.get(&*field.terraform).is_none_or(Json::is_null) && !outputs.contains_key(&*field.pulumi)
 }
 
-fn rebuilds(delta: &PropertyValue, outputs: &PropertyMap, raw: &Map<String, Json>) -> bool {
-    let rebuilt = Delta::read(delta).and_then(|delta| recover::root(&delta, outputs));
+fn rebuilds_exactly(delta: &PropertyValue, outputs: &PropertyMap, raw: &Map<String, Json>) -> bool {
+    let rebuilt = Delta::read(delta).and_then(|delta| recover::apply_delta(&delta, outputs));
     rebuilt.is_ok_and(|rebuilt| rebuilt == *raw)
 }
 
 /// Reads a stored state. Falls back to the current schema if there is no delta, as in state from older Go bridge
 /// versions or state that was edited manually.
-pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Stored, StateError> {
-    let kept = meta::read(record(properties, META)?)?;
+pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<DecodedState, StateError> {
+    let kept = meta::read(parse_record(properties, META)?)?;
     let (value, problems) = inputs::root(properties, names, inputs::Origin::State);
     let delta = properties.get(DELTA).filter(|delta| !delta.is_null());
     let (raw, problems) = match delta {
-        Some(delta) => (recover::root(&Delta::read(delta)?, properties)?, Vec::new()),
-        None => (raw::of_outputs(&value, properties, names, &problems)?, problems),
+        Some(delta) => (recover::apply_delta(&Delta::read(delta)?, properties)?, Vec::new()),
+        None => (raw::from_outputs(&value, properties, names, &problems)?, problems),
     };
-    Ok(Stored { raw: raw::text(raw), value, kept, problems })
+    Ok(DecodedState { raw: raw::to_bytes(raw), value, kept, problems })
 }

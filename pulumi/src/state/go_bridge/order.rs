@@ -13,9 +13,9 @@ use crate::property_value::{PropertyMap, PropertyValue};
 use crate::state::raw;
 
 /// Gives each set among the outputs the order that it has in `stored`, if it has the same elements there.
-pub(in crate::state) fn keep(outputs: &mut PropertyMap, stored: &PropertyMap, names: &ObjectNames) {
+pub(in crate::state) fn preserve_set_order(outputs: &mut PropertyMap, stored: &PropertyMap, names: &ObjectNames) {
     let mut delta = outputs.get(DELTA).and_then(|delta| Delta::read(delta).ok());
-    if object(outputs, stored, delta.as_mut(), names)
+    if reorder_object(outputs, stored, delta.as_mut(), names)
         && let Some(delta) = delta
     {
         outputs.insert(DELTA.to_owned(), delta.write());
@@ -23,7 +23,12 @@ pub(in crate::state) fn keep(outputs: &mut PropertyMap, stored: &PropertyMap, na
 }
 
 /// Returns whether any nested set was reordered.
-fn object(entries: &mut PropertyMap, stored: &PropertyMap, delta: Option<&mut Delta>, names: &ObjectNames) -> bool {
+fn reorder_object(
+    entries: &mut PropertyMap,
+    stored: &PropertyMap,
+    delta: Option<&mut Delta>,
+    names: &ObjectNames,
+) -> bool {
     let mut parts = match delta {
         Some(Delta::Object(object)) => Some(&mut object.parts),
         _ => None,
@@ -31,16 +36,21 @@ fn object(entries: &mut PropertyMap, stored: &PropertyMap, delta: Option<&mut De
     names.fields().fold(false, |moved, field| match (entries.get_mut(&*field.pulumi), stored.get(&*field.pulumi)) {
         (Some(property), Some(stored)) => {
             let delta = parts.as_mut().and_then(|parts| parts.get_mut(&*field.pulumi));
-            part(property, stored, delta, &field.shape) || moved
+            reorder_value(property, stored, delta, &field.shape) || moved
         }
         _ => moved,
     })
 }
 
-fn part(property: &mut PropertyValue, stored: &PropertyValue, delta: Option<&mut Delta>, shape: &Shape) -> bool {
+fn reorder_value(
+    property: &mut PropertyValue,
+    stored: &PropertyValue,
+    delta: Option<&mut Delta>,
+    shape: &Shape,
+) -> bool {
     match (property, stored.plain(), shape) {
-        (PropertyValue::Secret(inner), stored, shape) => part(inner, stored, delta, shape),
-        (PropertyValue::Array(items), PropertyValue::Array(stored), Shape::Set(_)) => set(items, stored, delta),
+        (PropertyValue::Secret(inner), stored, shape) => reorder_value(inner, stored, delta, shape),
+        (PropertyValue::Array(items), PropertyValue::Array(stored), Shape::Set(_)) => reorder_set(items, stored, delta),
         (PropertyValue::Array(items), PropertyValue::Array(stored), Shape::List(element)) => {
             let mut parts = match delta {
                 Some(Delta::Array(parts)) => Some(parts),
@@ -48,7 +58,7 @@ fn part(property: &mut PropertyValue, stored: &PropertyValue, delta: Option<&mut
             };
             items.iter_mut().zip(stored).enumerate().fold(false, |moved, (index, (item, stored))| {
                 let delta = parts.as_mut().and_then(|parts| parts.get_mut(&index));
-                part(item, stored, delta, element) || moved
+                reorder_value(item, stored, delta, element) || moved
             })
         }
         (PropertyValue::Object(entries), PropertyValue::Object(stored), Shape::Map(element)) => {
@@ -58,23 +68,23 @@ fn part(property: &mut PropertyValue, stored: &PropertyValue, delta: Option<&mut
             };
             entries.iter_mut().fold(false, |moved, (key, item)| {
                 let delta = parts.as_mut().and_then(|parts| parts.get_mut(key));
-                stored.get(key).is_some_and(|stored| part(item, stored, delta, element)) || moved
+                stored.get(key).is_some_and(|stored| reorder_value(item, stored, delta, element)) || moved
             })
         }
         (PropertyValue::Object(entries), PropertyValue::Object(stored), Shape::Object(names)) => {
-            object(entries, stored, delta, names)
+            reorder_object(entries, stored, delta, names)
         }
         // A flattened list or set is represented by its single element.
         (property @ PropertyValue::Object(_), stored, Shape::List(element) | Shape::Set(element)) => match delta {
-            Some(Delta::Plural(inner)) => part(property, stored, Some(inner), element),
+            Some(Delta::Plural(inner)) => reorder_value(property, stored, Some(inner), element),
             _ => false,
         },
         _ => false,
     }
 }
 
-fn set(items: &mut Vec<PropertyValue>, stored: &[PropertyValue], delta: Option<&mut Delta>) -> bool {
-    let Some(order) = order(items, stored) else { return false };
+fn reorder_set(items: &mut Vec<PropertyValue>, stored: &[PropertyValue], delta: Option<&mut Delta>) -> bool {
+    let Some(order) = find_permutation(items, stored) else { return false };
     *items = order.iter().filter_map(|from| items.get(*from).cloned()).collect();
     if let Some(Delta::Array(parts)) = delta {
         *parts = order.iter().enumerate().filter_map(|(to, from)| Some((to, parts.remove(from)?))).collect();
@@ -83,8 +93,8 @@ fn set(items: &mut Vec<PropertyValue>, stored: &[PropertyValue], delta: Option<&
 }
 
 /// The index in the items of each stored element. Returns `None` if the elements differ or are already in order.
-fn order(items: &[PropertyValue], stored: &[PropertyValue]) -> Option<Vec<usize>> {
-    let text = |item: &PropertyValue| raw::natural(item).to_string();
+fn find_permutation(items: &[PropertyValue], stored: &[PropertyValue]) -> Option<Vec<usize>> {
+    let text = |item: &PropertyValue| raw::untyped_json(item).to_string();
     let mut places: BTreeMap<String, VecDeque<usize>> = BTreeMap::new();
     for (index, item) in items.iter().enumerate() {
         places.entry(text(item)).or_default().push_back(index);

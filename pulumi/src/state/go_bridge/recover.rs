@@ -12,70 +12,70 @@ use crate::state::names::nearest_terraform_name;
 use crate::state::raw;
 
 /// Applies a delta to the outputs.
-pub(super) fn root(delta: &Delta, outputs: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
+pub(super) fn apply_delta(delta: &Delta, outputs: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
     match delta {
-        Delta::Object(delta) => object(delta, outputs),
+        Delta::Object(delta) => recover_object(delta, outputs),
         Delta::Replace(Json::Object(raw)) => Ok(raw.clone()),
         _ => Err(DeltaError::new(DeltaProblem::Form("content"))),
     }
 }
 
-fn part(delta: Option<&Delta>, property: &PropertyValue) -> Result<Json, DeltaError> {
+fn recover_value(delta: Option<&Delta>, property: &PropertyValue) -> Result<Json, DeltaError> {
     let property = property.plain();
     match (delta.unwrap_or(&Delta::Natural), property) {
-        (Delta::Natural, property) => natural(property),
+        (Delta::Natural, property) => recover_without_delta(property),
         (Delta::Replace(raw), _) => Ok(raw.clone()),
         (Delta::Plural(_), PropertyValue::Null) => Ok(Json::Array(Vec::new())),
-        (Delta::Plural(inner), property) => Ok(Json::Array(vec![part(Some(inner), property)?])),
-        (Delta::Object(delta), PropertyValue::Object(entries)) => Ok(Json::Object(object(delta, entries)?)),
-        (Delta::Map(parts), PropertyValue::Object(entries)) => map(parts, entries),
-        (Delta::Object(_) | Delta::Map(_), other) => kind("an object", other),
-        (Delta::Array(parts), PropertyValue::Array(items)) => array(parts, items),
-        (Delta::Array(_), other) => kind("an array", other),
-        (Delta::Number, PropertyValue::String(text)) => number(text),
-        (Delta::Number, other) => kind("a string", other),
+        (Delta::Plural(inner), property) => Ok(Json::Array(vec![recover_value(Some(inner), property)?])),
+        (Delta::Object(delta), PropertyValue::Object(entries)) => Ok(Json::Object(recover_object(delta, entries)?)),
+        (Delta::Map(parts), PropertyValue::Object(entries)) => recover_map(parts, entries),
+        (Delta::Object(_) | Delta::Map(_), other) => kind_mismatch("an object", other),
+        (Delta::Array(parts), PropertyValue::Array(items)) => recover_array(parts, items),
+        (Delta::Array(_), other) => kind_mismatch("an array", other),
+        (Delta::Number, PropertyValue::String(text)) => parse_number(text),
+        (Delta::Number, other) => kind_mismatch("a string", other),
         (Delta::Asset, _) => unsupported("an asset"),
     }
 }
 
-fn object(delta: &ObjectDelta, entries: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
+fn recover_object(delta: &ObjectDelta, entries: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
     let is_part = |key: &str| !RESERVED.contains(&key) && !delta.ignored.iter().any(|ignored| ignored == key);
     let given = entries.iter().filter(|(key, _)| is_part(key));
     // A delta without a property describes an attribute that the outputs omit.
     let added = delta.parts.keys().filter(|key| !entries.contains_key(*key)).map(|key| (key, &PropertyValue::Null));
     let parts = given.chain(added).map(|(key, property)| {
         let name = delta.renamed.get(key).cloned().unwrap_or_else(|| nearest_terraform_name(key));
-        Ok((name, part(delta.parts.get(key), property).map_err(|error| error.inside_key(key))?))
+        Ok((name, recover_value(delta.parts.get(key), property).map_err(|error| error.prepend_key(key))?))
     });
     parts.collect()
 }
 
-fn map(parts: &BTreeMap<String, Delta>, entries: &PropertyMap) -> Result<Json, DeltaError> {
+fn recover_map(parts: &BTreeMap<String, Delta>, entries: &PropertyMap) -> Result<Json, DeltaError> {
     let entries = entries.iter().map(|(key, property)| {
-        Ok((key.clone(), part(parts.get(key), property).map_err(|error| error.inside_key(key))?))
+        Ok((key.clone(), recover_value(parts.get(key), property).map_err(|error| error.prepend_key(key))?))
     });
     Ok(Json::Object(entries.collect::<Result<_, DeltaError>>()?))
 }
 
-fn array(parts: &BTreeMap<usize, Delta>, items: &[PropertyValue]) -> Result<Json, DeltaError> {
+fn recover_array(parts: &BTreeMap<usize, Delta>, items: &[PropertyValue]) -> Result<Json, DeltaError> {
     if let Some(index) = parts.keys().find(|index| **index >= items.len()) {
         return Err(DeltaError::new(DeltaProblem::Index(*index)));
     }
     let items = items
         .iter()
         .enumerate()
-        .map(|(index, item)| part(parts.get(&index), item).map_err(|error| error.inside_index(index)));
+        .map(|(index, item)| recover_value(parts.get(&index), item).map_err(|error| error.prepend_index(index)));
     Ok(Json::Array(items.collect::<Result<_, _>>()?))
 }
 
 /// Parses a string as a canonical number.
-fn number(text: &str) -> Result<Json, DeltaError> {
+fn parse_number(text: &str) -> Result<Json, DeltaError> {
     let number = text.parse::<Number>().ok().and_then(|number| number.to_string().parse().ok());
     number.map(Json::Number).ok_or_else(|| DeltaError::new(DeltaProblem::NotANumber))
 }
 
 /// Converts a property that has no delta.
-fn natural(property: &PropertyValue) -> Result<Json, DeltaError> {
+fn recover_without_delta(property: &PropertyValue) -> Result<Json, DeltaError> {
     match property.plain() {
         PropertyValue::Null => Ok(Json::Null),
         PropertyValue::Bool(value) => Ok(Json::Bool(*value)),
@@ -83,7 +83,8 @@ fn natural(property: &PropertyValue) -> Result<Json, DeltaError> {
         PropertyValue::Number(double) => Ok(raw::number(*double)),
         PropertyValue::Array(items) => {
             let items = items.iter().enumerate();
-            let items = items.map(|(index, item)| natural(item).map_err(|error| error.inside_index(index)));
+            let items =
+                items.map(|(index, item)| recover_without_delta(item).map_err(|error| error.prepend_index(index)));
             Ok(Json::Array(items.collect::<Result<_, _>>()?))
         }
         PropertyValue::Object(_) => Err(DeltaError::new(DeltaProblem::Object)),
@@ -91,7 +92,7 @@ fn natural(property: &PropertyValue) -> Result<Json, DeltaError> {
     }
 }
 
-fn kind<T>(expected: &'static str, found: &PropertyValue) -> Result<T, DeltaError> {
+fn kind_mismatch<T>(expected: &'static str, found: &PropertyValue) -> Result<T, DeltaError> {
     Err(DeltaError::new(DeltaProblem::Kind { expected, found: found.kind_name() }))
 }
 

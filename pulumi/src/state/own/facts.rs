@@ -32,10 +32,10 @@ impl Facts {
             }
             let secret = field.sensitive || !part.marks_deep().is_empty();
             let facts = if secret { &mut sensitive } else { &mut clear };
-            if field.ty.has_dynamic() && reads_as(field, value).is_none_or(|ty| ty != part.ty()) {
+            if field.ty.has_dynamic() && inferred_type(field, value).is_none_or(|ty| ty != part.ty()) {
                 facts.types.insert(Arc::clone(&field.terraform), part.ty());
             }
-            collect_numbers(part, &mut format!("/{}", escaped(&field.terraform)), &mut facts.numbers);
+            collect_numbers(part, &mut format!("/{}", escape_key(&field.terraform)), &mut facts.numbers);
         }
         (clear, sensitive)
     }
@@ -67,12 +67,12 @@ impl Facts {
     /// The record is malformed.
     pub fn read(record: &Map<String, Json>) -> Result<Self, StateError> {
         let mut facts = Self::default();
-        for (name, ty) in members(record, "types")? {
+        for (name, ty) in record_entries(record, "types")? {
             let ty = type_json::decode(ty.to_string().as_bytes())
                 .map_err(|_| StateError::Meta("`types` contains an invalid type"))?;
             facts.types.insert(name.as_str().into(), ty);
         }
-        for (pointer, number) in members(record, "numbers")? {
+        for (pointer, number) in record_entries(record, "numbers")? {
             let number = number.as_str().and_then(|text| text.parse().ok());
             let number = number.ok_or(StateError::Meta("`numbers` contains an invalid number"))?;
             facts.numbers.insert(pointer.clone(), number);
@@ -96,7 +96,7 @@ impl Facts {
         let mut inside = |key: &str, part: &Value| {
             let length = pointer.len();
             pointer.push('/');
-            pointer.push_str(&escaped(key));
+            pointer.push_str(&escape_key(key));
             let restored = self.with_numbers(part, pointer);
             pointer.truncate(length);
             restored
@@ -106,7 +106,7 @@ impl Facts {
         };
         let restored = match value.kind() {
             ValueKind::Number(_) | ValueKind::String(_) => match self.numbers.get(pointer.as_str()) {
-                Some(exact) if is_form_of(value, exact) => Value::number(exact.clone()),
+                Some(exact) if represents_number(value, exact) => Value::number(exact.clone()),
                 _ => return value.clone(),
             },
             ValueKind::List(ty, items) => Value::list(ty.clone(), each(items)),
@@ -124,7 +124,7 @@ impl Facts {
     }
 }
 
-fn members<'r>(record: &'r Map<String, Json>, name: &str) -> Result<Vec<(&'r String, &'r Json)>, StateError> {
+fn record_entries<'r>(record: &'r Map<String, Json>, name: &str) -> Result<Vec<(&'r String, &'r Json)>, StateError> {
     match record.get(name) {
         None => Ok(Vec::new()),
         Some(Json::Object(members)) => Ok(members.iter().collect()),
@@ -133,7 +133,7 @@ fn members<'r>(record: &'r Map<String, Json>, name: &str) -> Result<Vec<(&'r Str
 }
 
 /// The type inferred from the property alone.
-fn reads_as(field: &Field, object: &Value) -> Option<Type> {
+fn inferred_type(field: &Field, object: &Value) -> Option<Type> {
     let property = outputs::field_property(field, object);
     inputs::field_value(field, property.as_ref(), inputs::Origin::State).ok().map(|value| value.ty())
 }
@@ -142,7 +142,7 @@ fn collect_numbers(value: &Value, pointer: &mut String, numbers: &mut BTreeMap<S
     let mut inside = |key: &str, part: &Value| {
         let length = pointer.len();
         pointer.push('/');
-        pointer.push_str(&escaped(key));
+        pointer.push_str(&escape_key(key));
         collect_numbers(part, pointer, numbers);
         pointer.truncate(length);
     };
@@ -160,7 +160,7 @@ fn collect_numbers(value: &Value, pointer: &mut String, numbers: &mut BTreeMap<S
 }
 
 /// Whether a number or string is the output representation of `exact`.
-fn is_form_of(value: &Value, exact: &Number) -> bool {
+fn represents_number(value: &Value, exact: &Number) -> bool {
     match value.kind() {
         ValueKind::Number(number) => inputs::exact(exact.to_f64()).as_ref() == Some(number),
         ValueKind::String(text) => !exact.to_f64().is_finite() && **text == exact.to_string(),
@@ -168,6 +168,6 @@ fn is_form_of(value: &Value, exact: &Number) -> bool {
     }
 }
 
-fn escaped(key: &str) -> String {
+fn escape_key(key: &str) -> String {
     key.replace('~', "~0").replace('/', "~1")
 }

@@ -22,7 +22,7 @@ use serde_json::{Map, Value as Json};
 
 pub use facts::Facts;
 
-use super::{Kept, KeptIdentity, META, StateError, Stored, raw, record};
+use super::{DecodedState, META, StateError, StateMetadata, StoredIdentity, parse_record, raw};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
@@ -30,12 +30,17 @@ use crate::translate::inputs;
 pub const SENSITIVE_META: &str = "__sensitive_meta";
 
 /// The current format version.
-const FORM: u64 = 1;
+const FORMAT_VERSION: u64 = 1;
 
 /// Builds the metadata records for a state.
-pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames, kept: &Kept) -> PropertyMap {
+pub(super) fn build_records(
+    value: &Value,
+    outputs: &PropertyMap,
+    names: &ObjectNames,
+    kept: &StateMetadata,
+) -> PropertyMap {
     let (clear, sensitive) = Facts::of(value, names);
-    let mut meta = Map::from_iter([("form".to_owned(), Json::from(FORM))]);
+    let mut meta = Map::from_iter([("form".to_owned(), Json::from(FORMAT_VERSION))]);
     meta.insert("schemaVersion".to_owned(), Json::from(kept.schema_version));
     if let Some(identity) = &kept.identity {
         meta.insert("identity".to_owned(), identity.raw.clone());
@@ -49,16 +54,16 @@ pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames,
     }
     clear.write(&mut meta);
     sensitive.write(&mut sensitive_meta);
-    let mut records = PropertyMap::from([(META.to_owned(), PropertyValue::String(text(meta)))]);
+    let mut records = PropertyMap::from([(META.to_owned(), PropertyValue::String(serialize_record(meta)))]);
     if !sensitive_meta.is_empty() {
-        let record = PropertyValue::String(text(sensitive_meta));
+        let record = PropertyValue::String(serialize_record(sensitive_meta));
         records.insert(SENSITIVE_META.to_owned(), record.into_secret());
     }
     records
 }
 
 /// Serializes a record. The text is the same whether or not `serde_json` preserves the order of insertion.
-fn text(record: Map<String, Json>) -> String {
+fn serialize_record(record: Map<String, Json>) -> String {
     const ORDER: [&str; 7] =
         ["form", "schemaVersion", "identity", "identitySchemaVersion", "private", "types", "numbers"];
     let mut fields = Vec::from_iter(record);
@@ -68,36 +73,36 @@ fn text(record: Map<String, Json>) -> String {
 }
 
 /// Reads a stored state. Missing records use default values.
-pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Stored, StateError> {
+pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<DecodedState, StateError> {
     let (mut value, problems) = inputs::root(properties, names, inputs::Origin::State);
-    let mut kept = Kept::default();
-    if let Some(meta) = record(properties, META)? {
+    let mut kept = StateMetadata::default();
+    if let Some(meta) = parse_record(properties, META)? {
         let form = meta.get("form").and_then(Json::as_u64).ok_or(StateError::Meta("missing field `form`"))?;
-        if form > FORM {
-            return Err(StateError::NewerForm { found: form, known: FORM });
+        if form > FORMAT_VERSION {
+            return Err(StateError::NewerForm { found: form, known: FORMAT_VERSION });
         }
         kept.schema_version = meta.get("schemaVersion").and_then(Json::as_i64).unwrap_or_default();
-        kept.identity = meta.get("identity").map(|raw| KeptIdentity {
+        kept.identity = meta.get("identity").map(|raw| StoredIdentity {
             schema_version: meta.get("identitySchemaVersion").and_then(Json::as_i64).unwrap_or_default(),
             raw: raw.clone(),
         });
-        let mut private = private_of(&meta)?;
+        let mut private = decode_private(&meta)?;
         value = Facts::read(&meta)?.restore(&value);
-        if let Some(record) = record(properties, SENSITIVE_META)? {
+        if let Some(record) = parse_record(properties, SENSITIVE_META)? {
             value = Facts::read(&record)?.restore(&value);
             if private.is_none() {
-                private = private_of(&record)?;
+                private = decode_private(&record)?;
                 kept.private_is_secret = private.is_some();
             }
         }
         kept.private = private.unwrap_or_default();
     }
-    let mut raw = raw::of_outputs(&value, properties, names, &problems)?;
+    let mut raw = raw::from_outputs(&value, properties, names, &problems)?;
     raw::add_removed_fields(&mut raw, properties, names);
-    Ok(Stored { raw: raw::text(raw), value, kept, problems })
+    Ok(DecodedState { raw: raw::to_bytes(raw), value, kept, problems })
 }
 
-fn private_of(record: &Map<String, Json>) -> Result<Option<Bytes>, StateError> {
+fn decode_private(record: &Map<String, Json>) -> Result<Option<Bytes>, StateError> {
     let Some(private) = record.get("private") else { return Ok(None) };
     let decoded = private.as_str().and_then(|text| STANDARD.decode(text).ok());
     decoded.map(|bytes| Some(bytes.into())).ok_or(StateError::Meta("`private` is not base64"))

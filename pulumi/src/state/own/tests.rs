@@ -10,7 +10,7 @@ use super::*;
 use crate::Conventions::Own;
 use crate::state;
 
-fn write(value: &Value, names: &ObjectNames, kept: &Kept) -> PropertyMap {
+fn write(value: &Value, names: &ObjectNames, kept: &StateMetadata) -> PropertyMap {
     state::write(Own, value, names, kept).outputs
 }
 
@@ -44,7 +44,11 @@ fn text(properties: &PropertyMap, name: &str) -> String {
 fn format_is_stable() {
     let exact = Value::number("0.1000000000000000055".parse::<denobridge_core::cty::Number>().expect("a number"));
     let props = Value::object([("list", Value::list(Type::Number, [exact])), ("a/b", Value::bool(true))]);
-    let written = write(&value(props), &names(), &Kept { schema_version: 2, private: "p".into(), ..Kept::default() });
+    let written = write(
+        &value(props),
+        &names(),
+        &StateMetadata { schema_version: 2, private: "p".into(), ..StateMetadata::default() },
+    );
     assert_eq!(
         text(&written, META),
         r#"{"form":1,"schemaVersion":2,"private":"cA==","types":{"props":["object",{"a/b":"bool","list":["list","number"]}]},"numbers":{"/props/list/0":"0.1000000000000000055"}}"#
@@ -57,7 +61,7 @@ fn format_is_stable() {
 fn metadata_about_secrets_is_secret() {
     let canary = Value::map(Type::list(Type::String), [("canary", Value::list(Type::String, []))]);
     let props = Value::object([("key_of_no_secret", canary.with_marks(Marks::SECRET))]);
-    let written = write(&value(props), &names(), &Kept::default());
+    let written = write(&value(props), &names(), &StateMetadata::default());
     assert_eq!(text(&written, META), r#"{"form":1,"schemaVersion":0}"#);
     assert!(written[SENSITIVE_META].is_secret());
     assert!(text(&written, SENSITIVE_META).contains("types"));
@@ -65,13 +69,13 @@ fn metadata_about_secrets_is_secret() {
 
 #[test]
 fn sensitive_private_data_is_secret() {
-    let private = Kept { private: "p".into(), private_is_secret: true, ..Kept::default() };
+    let private = StateMetadata { private: "p".into(), private_is_secret: true, ..StateMetadata::default() };
     let written = write(&value(Value::bool(true)), &names(), &private);
     assert_eq!(text(&written, META), r#"{"form":1,"schemaVersion":0}"#);
     assert_eq!(text(&written, SENSITIVE_META), r#"{"private":"cA=="}"#);
     assert_eq!(read(&written, &names()).expect("reads").kept, private);
     let marked = Value::bool(true).with_marks(Marks::SECRET);
-    let written = write(&value(marked), &names(), &Kept { private_is_secret: false, ..private });
+    let written = write(&value(marked), &names(), &StateMetadata { private_is_secret: false, ..private });
     assert!(written[SENSITIVE_META].is_secret());
 }
 

@@ -64,7 +64,7 @@ impl OciCredentials {
     }
 
     fn add_blocks(&mut self, body: &Body, file: &str) -> Result<(), String> {
-        for (prefix, block) in body.labelled("oci_credentials") {
+        for (prefix, block) in body.labelled_blocks("oci_credentials") {
             let origin = origin(prefix, block, file);
             let origin = origin.map_err(|reason| format!("invalid `oci_credentials {prefix:?}` block: {reason}"))?;
             self.blocks.push(Candidate { prefix: Some(prefix.to_owned()), origin });
@@ -112,9 +112,9 @@ impl OciCredentials {
 
 fn origin(prefix: &str, block: &Body, file: &str) -> Result<Origin, String> {
     let found_in = format!("the oci_credentials block in {file}");
-    let password = (block.text("username")?, block.text("password")?);
-    let tokens = (block.text("access_token")?, block.text("refresh_token")?);
-    match (password, tokens, block.text("docker_credentials_helper")?) {
+    let password = (block.string("username")?, block.string("password")?);
+    let tokens = (block.string("access_token")?, block.string("refresh_token")?);
+    match (password, tokens, block.string("docker_credentials_helper")?) {
         ((Some(username), Some(password)), (None, None), None) => {
             Ok(Origin::Static(OciLogin::Password(Token::basic(username, password, found_in))))
         }
@@ -133,16 +133,16 @@ fn origin(prefix: &str, block: &Body, file: &str) -> Result<Origin, String> {
 }
 
 fn defaults(block: &Body, file: &str) -> Result<Defaults, String> {
-    const DISCOVER: &str = "discover_ambient_credentials";
-    const FILES: &str = "docker_style_config_files";
-    let discovers = block.value(DISCOVER).is_none() || block.flag(DISCOVER)?;
-    let files = match (discovers, block.value(FILES)) {
+    const DISCOVER_KEY: &str = "discover_ambient_credentials";
+    const FILES_KEY: &str = "docker_style_config_files";
+    let discovers = block.value(DISCOVER_KEY).is_none() || block.boolean(DISCOVER_KEY)?;
+    let files = match (discovers, block.value(FILES_KEY)) {
         (true, None) => None,
-        (false, Some(_)) => return Err(format!("`{FILES}` requires `{DISCOVER}`")),
+        (false, Some(_)) => return Err(format!("`{FILES_KEY}` requires `{DISCOVER_KEY}`")),
         _ => {
             let folder = Path::new(file).parent().unwrap_or(Path::new(""));
-            Some(block.texts(FILES)?.into_iter().map(|name| folder.join(name)).collect())
+            Some(block.strings(FILES_KEY)?.into_iter().map(|name| folder.join(name)).collect())
         }
     };
-    Ok(Defaults { helper: block.text("docker_credentials_helper")?.map(str::to_owned), files })
+    Ok(Defaults { helper: block.string("docker_credentials_helper")?.map(str::to_owned), files })
 }

@@ -14,7 +14,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
 use super::credentials::{Candidate, OciLogin, Origin};
-use crate::cli_config::helper::{failure, finished};
+use crate::cli_config::helper::{describe_failure, wait_for_output};
 use crate::cli_config::{ConfigurationError, Token};
 use crate::environment::Environment;
 
@@ -86,10 +86,10 @@ pub(super) async fn run_helper(
     if name.is_empty() || name.contains(['/', '\\']) {
         return Err(error("is not a valid program name".to_owned()));
     }
-    let output = finished(get(&program, host, environment), timeout).await.map_err(error)?;
+    let output = wait_for_output(get(&program, host, environment), timeout).await.map_err(error)?;
     if !output.status.success() {
         let is_unknown = String::from_utf8_lossy(&output.stdout).trim() == NOT_FOUND;
-        return if is_unknown { Ok(None) } else { Err(error(failure(&output))) };
+        return if is_unknown { Ok(None) } else { Err(error(describe_failure(&output))) };
     }
     let response: HelperResponse =
         serde_json::from_slice(&output.stdout).map_err(|_| error("did not print credentials as JSON".to_owned()))?;

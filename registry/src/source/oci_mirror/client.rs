@@ -15,7 +15,7 @@ use crate::cli_config::{CliConfiguration, ConfigurationError, OciLogin, Reposito
 use crate::environment::Environment;
 use crate::error::InstallError;
 use crate::http::{Access, Document, FetchError, Http};
-use crate::source::answer;
+use crate::source::response_error;
 
 /// The origin of a token that was issued without credentials.
 const ANONYMOUS: &str = "an anonymous login";
@@ -32,7 +32,7 @@ pub(super) struct Client {
 
 /// The response of a token service, which may use either field.
 #[derive(Deserialize)]
-struct Issued {
+struct TokenResponse {
     token: Option<String>,
     access_token: Option<String>,
 }
@@ -49,7 +49,7 @@ impl Client {
 
     /// Resolves a path within the repository's API.
     pub(super) fn url(&self, path: &str) -> Result<Url, InstallError> {
-        self.repository.url.join(path).map_err(|error| answer(&self.repository.url, error.to_string()))
+        self.repository.url.join(path).map_err(|error| response_error(&self.repository.url, error.to_string()))
     }
 
     /// Grants the current token to the registry only. Archives are often redirected to a storage service.
@@ -99,7 +99,7 @@ impl Client {
         let realm = challenge.parameters.get("realm").map_or("", String::as_str);
         let Some(mut url) = Url::parse(realm).ok().filter(|url| url.scheme() == "https") else {
             let reason = format!("the token service {:?} is not an https:// URL", redact_url(realm));
-            return Err(answer(&self.repository.url, reason));
+            return Err(response_error(&self.repository.url, reason));
         };
         let pull = format!("repository:{}:pull", self.repository.name);
         let scopes = challenge.parameters.get("scope").unwrap_or(&pull).split_whitespace();
@@ -110,9 +110,9 @@ impl Client {
         access.grant(&url, password.as_ref());
         let response = self.http.document(&url, &access).await.map_err(|error| self.explain(error))?;
         // A parser error could quote the token.
-        let issued = serde_json::from_slice::<Issued>(&response.body).ok();
+        let issued = serde_json::from_slice::<TokenResponse>(&response.body).ok();
         let secret = issued.and_then(|it| [it.access_token, it.token].into_iter().flatten().find(|it| !it.is_empty()));
-        let secret = secret.ok_or_else(|| answer(&url, "the response contains no token"))?;
+        let secret = secret.ok_or_else(|| response_error(&url, "the response contains no token"))?;
         Ok(Token::new(secret, password.map_or_else(|| ANONYMOUS.to_owned(), |password| password.found_in)))
     }
 

@@ -10,7 +10,7 @@ use denobridge_release::{Content, Entry, Target, writing};
 use serde_json::{Value as Json, json};
 
 use super::super::graph::{entry_point, output};
-use super::super::staging::{Staging, list, reading, write};
+use super::super::staging::{Staging, list, read_error, write};
 use super::super::{BuildError, failed_to};
 use super::platform;
 
@@ -45,7 +45,7 @@ impl Dependencies {
         let mut dependencies = Self { folder: folder.to_owned(), packages: Vec::new() };
         let remote = download.path().join("remote");
         for file in list(&remote)? {
-            let module = fs::read(remote.join(&file)).map_err(reading(&file))?;
+            let module = fs::read(remote.join(&file)).map_err(read_error(&file))?;
             write(&folder.join("remote").join(file), without_build_metadata(&module).unwrap_or(module))?;
         }
         dependencies.add_npm(&download.path().join("npm"), !staging.read_lock()?.includes_npm_metadata())?;
@@ -62,7 +62,7 @@ impl Dependencies {
         versions.dedup_by(|nested, outer| nested.starts_with(outer));
         for version in versions {
             let from = npm.join(version);
-            let manifest = user_file::read_text(from.join("package.json")).map_err(reading(&from))?;
+            let manifest = user_file::read_text(from.join("package.json")).map_err(read_error(&from))?;
             let manifest: Json = serde_json::from_str(&manifest).unwrap_or_default();
             let folder = in_default_registry(version);
             let to = self.folder.join(&folder);
@@ -81,7 +81,7 @@ impl Dependencies {
     fn add_npm_metadata(&self, npm: &Path) -> Result<(), BuildError> {
         for file in list(npm)?.iter().filter(|file| file.ends_with(NPM_METADATA)) {
             let metadata = fs::read(npm.join(file)).and_then(|json| Ok(serde_json::from_slice(&json)?));
-            let mut metadata: Json = metadata.map_err(reading(file))?;
+            let mut metadata: Json = metadata.map_err(read_error(file))?;
             let name = metadata["name"].as_str().unwrap_or_default().to_owned();
             let versions = metadata.get_mut("versions").and_then(Json::as_object_mut);
             for (version, release) in versions.into_iter().flatten() {

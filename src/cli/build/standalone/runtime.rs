@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use denobridge_deno::install::{Source, download_for_platform};
 use denobridge_deno::release::BUNDLED_DENO;
-use denobridge_deno::{Search, VersionWish};
+use denobridge_deno::{Search, VersionRequest};
 use denobridge_release::{Target, writing};
 use serde::Deserialize;
 
@@ -51,7 +51,7 @@ impl LocalDeno {
         fs::create_dir_all(folder).map_err(writing(folder))?;
         let source = Search::from_environment().download.unwrap_or_else(|| Source::new(None));
         let system = if target.system == "darwin" { "macos" } else { &target.system };
-        let (version, path) = (VersionWish::parse(Some(&self.version))?, folder.join("deno"));
+        let (version, path) = (VersionRequest::parse(Some(&self.version))?, folder.join("deno"));
         let platform = platform(target);
         download_for_platform(&source, &version, (system, architecture(target)), &path).await.map_err(|error| {
             failed_to(format!("download Deno {version} for {platform}"))(format!(

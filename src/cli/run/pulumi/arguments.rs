@@ -56,7 +56,7 @@ const SHORT_FLAGS: [(char, &str); 16] = [
 ];
 
 /// The flags that do not change the plan, and that a preview rejects or must not act on.
-pub(super) const NOT_PREVIEWED: [&str; 14] = [
+pub(super) const NON_PREVIEW_FLAGS: [&str; 14] = [
     "attach-debugger",
     "continue-on-error",
     "event-log",
@@ -133,7 +133,7 @@ impl CommandLine {
     }
 
     pub(super) fn preview_flags(&self) -> impl Iterator<Item = String> {
-        self.flags_except(&NOT_PREVIEWED)
+        self.flags_except(&NON_PREVIEW_FLAGS)
     }
 
     /// The same command without its forced replacements.

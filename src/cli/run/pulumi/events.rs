@@ -35,13 +35,13 @@ pub(super) struct State {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Event {
-    resource_pre_event: Option<Wrapped>,
-    res_outputs_event: Option<Wrapped>,
+    resource_pre_event: Option<StepEvent>,
+    res_outputs_event: Option<StepEvent>,
     summary_event: Option<IgnoredAny>,
 }
 
 #[derive(Deserialize)]
-struct Wrapped {
+struct StepEvent {
     metadata: Step,
 }
 
@@ -64,7 +64,7 @@ pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
         let event = event.map_err(|error| format!("invalid event in line {}", error.line()))?;
         is_complete |= event.summary_event.is_some();
         steps.extend(event.resource_pre_event.map(|event| event.metadata));
-        if let Some(Wrapped { metadata: Step { op, urn, new: Some(new), .. } }) = event.res_outputs_event
+        if let Some(StepEvent { metadata: Step { op, urn, new: Some(new), .. } }) = event.res_outputs_event
             && matches!(op.as_str(), "create" | "create-replacement" | "update" | "same" | "import")
         {
             outputs.insert(urn, new.outputs);

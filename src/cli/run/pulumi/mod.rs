@@ -10,39 +10,39 @@ use std::fs::File;
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
-use denobridge_integrations::wrapper::{PreviewStep, Subject};
+use denobridge_integrations::supervisor::{PreviewStep, Subject};
 
-use super::child::Ended;
-use super::guard::{Guard, Session, Stop};
-use super::{RunError, shim, show};
-use arguments::{CommandLine, NOT_PREVIEWED};
+use super::child::Termination;
+use super::guard::{EarlyExit, Guard, Session};
+use super::{RunError, print_line, shim};
+use arguments::{CommandLine, NON_PREVIEW_FLAGS};
 use events::PlanFailure;
 
 const PLAN_HINT: &str = "denobridge run: the update differed from the preview that integrations checked\n\
     hint: run the command again. If the program differs on each run, pass `--allow-unchecked`";
 
-pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
-    let line = CommandLine::parse(&guard.words());
+pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Termination, EarlyExit> {
+    let line = CommandLine::parse(&guard.arguments());
     let is_set = |name: &str| {
         let value = line.value(name).map(str::to_owned).or_else(|| shim::variable(&option_variable(name)));
         value.is_some_and(|value| matches!(value.as_str(), "1" | "t" | "T" | "true" | "TRUE" | "True"))
     };
     if !guard.rules.enforces || line.value("help").is_some_and(|value| value == "true") {
-        return guard.pass().await;
+        return guard.pass_through().await;
     }
     let operands: Vec<&str> = line.operands.iter().map(String::as_str).collect();
     match operands[..] {
-        ["up" | "update" | "destroy" | "down" | "dn", ..] if is_set("remote") => guard.refuse("it runs remotely").await,
-        ["destroy" | "down" | "dn", ..] if is_set("preview-only") => guard.pass().await,
+        ["up" | "update" | "destroy" | "down" | "dn", ..] if is_set("remote") => guard.reject("it runs remotely").await,
+        ["destroy" | "down" | "dn", ..] if is_set("preview-only") => guard.pass_through().await,
         ["up" | "update"] => up(guard, &line, is_set("json")).await,
         ["destroy" | "down" | "dn"] => Ok(update(guard, &line, guard.arguments, true, is_set("json")).await?.ended),
         ["up" | "update" | "destroy" | "down" | "dn", operand, ..] => {
-            guard.refuse(&format!("a preview does not accept the argument {operand:?}")).await
+            guard.reject(&format!("a preview does not accept the argument {operand:?}")).await
         }
-        ["deployment", "run", ..] => guard.refuse("it runs remotely").await,
-        [name @ ("watch" | "do" | "neo"), ..] => guard.refuse(&format!("`pulumi {name}` has no preview")).await,
-        _ if line.is_ambiguous => guard.refuse("put the subcommand before its flags").await,
-        _ => guard.pass().await,
+        ["deployment", "run", ..] => guard.reject("it runs remotely").await,
+        [name @ ("watch" | "do" | "neo"), ..] => guard.reject(&format!("`pulumi {name}` has no preview")).await,
+        _ if line.is_ambiguous => guard.reject("put the subcommand before its flags").await,
+        _ => guard.pass_through().await,
     }
 }
 
@@ -52,18 +52,18 @@ fn option_variable(flag: &str) -> String {
 
 /// The result of one preview and its update.
 struct Update {
-    ended: Ended,
+    ended: Termination,
     has_lost_objects: bool,
 }
 
 /// Without an update plan, one update would also create the objects that its replacements remove. Here, a second one does.
-async fn up(guard: &mut Guard<'_>, line: &CommandLine, is_json: bool) -> Result<Ended, Stop> {
+async fn up(guard: &mut Guard<'_>, line: &CommandLine, is_json: bool) -> Result<Termination, EarlyExit> {
     let first = update(guard, line, guard.arguments, false, is_json).await?;
     // Without its `--target-replace`, the command would apply to more resources.
-    if first.ended != Ended::With(0) || !first.has_lost_objects || line.value("target-replace").is_some() {
+    if first.ended != Termination::Code(0) || !first.has_lost_objects || line.value("target-replace").is_some() {
         return Ok(first.ended);
     }
-    show("denobridge run: a replacement removed other objects, so a second update creates them again");
+    print_line("denobridge run: a replacement removed other objects, so a second update creates them again");
     let words = line.without_replacements();
     let arguments: Vec<OsString> = words.iter().map(Into::into).collect();
     Ok(update(guard, &CommandLine::parse(&words), &arguments, false, is_json).await?.ended)
@@ -75,7 +75,7 @@ async fn update(
     arguments: &[OsString],
     destroys: bool,
     is_json: bool,
-) -> Result<Update, Stop> {
+) -> Result<Update, EarlyExit> {
     let only = |ended| Update { ended, has_lost_objects: false };
     let mut session = guard.begin().await?;
     // The engine then fails any step that the preview lacks. A destroy follows from the state alone.
@@ -88,7 +88,7 @@ async fn update(
     preview.args(line.preview_flags()).arg(flag("event-log", &log)).args(plan.iter().map(|it| flag("save-plan", it)));
     // This enables `--event-log`, as for the Automation API.
     preview.env("PULUMI_DEBUG_COMMANDS", "true").env_remove("PULUMI_SKIP_CONFIRMATIONS");
-    NOT_PREVIEWED.iter().for_each(|name| _ = preview.env_remove(option_variable(name)));
+    NON_PREVIEW_FLAGS.iter().for_each(|name| _ = preview.env_remove(option_variable(name)));
     // In a terminal, Pulumi may have to ask for a stack or a passphrase.
     let output = (is_json || !io::stdout().is_terminal()).then(|| session.folder.path().join("output"));
     if let Some(output) = &output {
@@ -96,20 +96,20 @@ async fn update(
         preview.stderr(file.try_clone().map_err(RunError::Folder)?).stdout(file);
     }
     let ended = guard.prepare(preview, None).await?;
-    if ended != Ended::With(0) {
+    if ended != Termination::Code(0) {
         let _ = output.map(|output| io::copy(&mut File::open(output)?, &mut io::stderr()));
-        show("denobridge run: nothing was changed, because the preview failed");
+        print_line("denobridge run: nothing was changed, because the preview failed");
         return Ok(only(ended));
     }
 
-    let steps = match guard.unless_interrupted(steps(&session, &log)).await? {
+    let steps = match guard.run_until_signal(steps(&session, &log)).await? {
         Ok(steps) => steps,
-        Err(reason) => return guard.refuse(&format!("failed to read the preview: {reason}")).await.map(only),
+        Err(reason) => return guard.reject(&format!("failed to read the preview: {reason}")).await.map(only),
     };
     if let Some(plan) = &plan {
         update_plan::allow_repairs(plan, &steps).map_err(RunError::Folder)?;
     }
-    guard.admit(&mut session, &Subject::Preview { destroys, steps }).await?;
+    guard.enforce(&mut session, &Subject::Preview { destroys, steps }).await?;
     let mut command = guard.command(Some(&session));
     command.args(arguments);
     let Some(plan) = plan else { return Ok(only(guard.finish(command, None).await?)) };
@@ -123,15 +123,15 @@ async fn update(
         }
     };
     let mut ended = guard.finish(command, None).await?;
-    let failure = File::open(&log).ok().filter(|_| matches!(ended, Ended::With(1..)));
+    let failure = File::open(&log).ok().filter(|_| matches!(ended, Termination::Code(1..)));
     match failure.and_then(|log| events::plan_failure(io::BufReader::new(log))) {
         Some(PlanFailure::UnneededSteps) => {
-            show(
+            print_line(
                 "denobridge run: the update is complete. The errors above only name previewed steps that it did not need",
             );
-            ended = Ended::With(0);
+            ended = Termination::Code(0);
         }
-        Some(PlanFailure::Violation) => show(PLAN_HINT),
+        Some(PlanFailure::Violation) => print_line(PLAN_HINT),
         None => {}
     }
     Ok(Update {

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::{Marks, Type, Value, json};
-use denobridge_integrations::run::CommandFolder;
-use denobridge_integrations::wrapper::{PreviewState, PreviewStep};
+use denobridge_integrations::run_state::CommandFolder;
+use denobridge_integrations::supervisor::{PreviewState, PreviewStep};
 use denobridge_pulumi::ComponentKind;
 use denobridge_pulumi::property_value::json::{decode, is_secret};
 use denobridge_pulumi::property_value::wire::{SIGNATURE_KEY, UNKNOWN};
@@ -22,14 +22,14 @@ type Properties = Map<String, Json>;
 pub(super) async fn describe(changes: Vec<Change>, folder: &CommandFolder) -> Result<Vec<PreviewStep>, String> {
     let mut packages = Vec::new();
     for record in PackageRecord::all(folder).map_err(|error| error.to_string())? {
-        if changes.iter().any(|change| package_of(&change.token) == record.name) {
+        if changes.iter().any(|change| package_name(&change.token) == record.name) {
             packages.push((record.load().await?, record));
         }
     }
     let mut steps = Vec::new();
     for change in changes {
         let mut known = None;
-        for (package, record) in packages.iter().filter(|(_, record)| record.name == package_of(&change.token)) {
+        for (package, record) in packages.iter().filter(|(_, record)| record.name == package_name(&change.token)) {
             let component = package.names.try_component(&change.token).map_err(|error| error.to_string())?;
             known = known.or(component.map(|component| (component, record.address.as_str())));
         }
@@ -37,13 +37,13 @@ pub(super) async fn describe(changes: Vec<Change>, folder: &CommandFolder) -> Re
             // An action has hooks of its own.
             Some((component, _)) if component.kind != ComponentKind::Resource => continue,
             Some((component, address)) => step(&change, address, &component.type_name, Some(&component.fields))?,
-            None => step(&change, package_of(&change.token), &change.token, None)?,
+            None => step(&change, package_name(&change.token), &change.token, None)?,
         });
     }
     Ok(steps)
 }
 
-fn package_of(token: &str) -> &str {
+fn package_name(token: &str) -> &str {
     token.split(':').next().unwrap_or(token)
 }
 
@@ -60,7 +60,7 @@ fn step(change: &Change, provider: &str, type_name: &str, names: Option<&ObjectN
         let properties: Properties =
             id.into_iter().chain(visible.map(|(name, it)| (name.clone(), it.clone()))).collect();
         let value = match names {
-            Some(names) => translated(&properties, names, has_outputs && inputs_win),
+            Some(names) => to_terraform_value(&properties, names, has_outputs && inputs_win),
             None => Some(dynamic(&Json::Object(properties))),
         };
         value.map(|value| PreviewState::from(&value)).ok_or_else(|| format!("invalid properties for {}", change.urn))
@@ -98,7 +98,7 @@ fn has_secret(json: &Json) -> bool {
 }
 
 /// The object with Terraform's names. In a plan, the provider may still choose the computed attributes that it lacks.
-fn translated(properties: &Properties, names: &ObjectNames, is_plan: bool) -> Option<Value> {
+fn to_terraform_value(properties: &Properties, names: &ObjectNames, is_plan: bool) -> Option<Value> {
     let properties =
         decode(&properties.iter().map(|(name, it)| (name.clone(), with_unknown_secrets(it))).collect()).ok()?;
     let (value, problems) = inputs::root(&properties, names, Origin::State);

@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 
 use denobridge_integrations::protocol::Action;
-use denobridge_integrations::wrapper::PreviewStep;
+use denobridge_integrations::supervisor::PreviewStep;
 use serde_json::{Value as Json, json};
 
 /// Allows updates that restore what a replacement removes, such as the grants on a schema. The preview cannot foresee

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use denobridge_core::schema::{CatalogError, Schema, SchemaCatalog, SchemaDecoder, SchemaKind};
 use prost::{DecodeError, Message};
 
-use super::Responses;
+use super::SchemaResponses;
 use crate::proto::{tfplugin5 as pb5, tfplugin6 as pb};
 use crate::wire5;
 use crate::wire6::host;
@@ -60,7 +60,7 @@ struct ShallowAction {
 }
 
 /// Decodes everything except the types.
-pub(super) fn catalog(responses: &Responses) -> Result<SchemaCatalog, DecodeError> {
+pub(super) fn build_catalog(responses: &SchemaResponses) -> Result<SchemaCatalog, DecodeError> {
     let protocol = responses.protocol;
     let shallow = ShallowResponse::decode(responses.schema.clone())?;
     let identities = pb::get_resource_identity_schemas::Response::decode(responses.identities.clone())?;

@@ -19,7 +19,7 @@ pub use self::store::SchemaStore;
 use super::ForeignProvider;
 
 /// The encoded responses that make up a provider's schema.
-struct Responses {
+struct SchemaResponses {
     protocol: u32,
     schema: Bytes,
     identities: Bytes,
@@ -36,7 +36,7 @@ impl ForeignProvider {
             return Ok(catalog);
         }
         let responses = self.request_schema(call).await?;
-        let catalog = index::catalog(&responses).map_err(|error| CallError::Internal {
+        let catalog = index::build_catalog(&responses).map_err(|error| CallError::Internal {
             message: format!("failed to decode the schema of {}: {error}", self.name),
         })?;
         // Other providers initialize themselves in GetProviderSchema, and diagnostics may apply to this run only.
@@ -47,20 +47,23 @@ impl ForeignProvider {
         Ok(catalog)
     }
 
-    async fn request_schema(&self, call: &Call) -> Result<Responses, CallError> {
+    async fn request_schema(&self, call: &Call) -> Result<SchemaResponses, CallError> {
         let schema = match self.overheard.take_schema() {
             Some(response) => response,
-            None => self.ask(call, "GetProviderSchema", self.encoded.get_provider_schema()).await?,
+            None => self.await_response(call, "GetProviderSchema", self.encoded.get_provider_schema()).await?,
         };
         let identities = match self.overheard.take_identities() {
             Some(response) => Ok(response),
-            None => self.ask(call, "GetResourceIdentitySchemas", self.encoded.get_resource_identity_schemas()).await,
+            None => {
+                self.await_response(call, "GetResourceIdentitySchemas", self.encoded.get_resource_identity_schemas())
+                    .await
+            }
         };
         let identities = match identities {
             // Providers older than protocol 6.9 do not implement this RPC.
             Err(CallError::Unimplemented { .. }) => Bytes::new(),
             other => other?,
         };
-        Ok(Responses { protocol: self.protocol(), schema, identities })
+        Ok(SchemaResponses { protocol: self.protocol(), schema, identities })
     }
 }

@@ -13,7 +13,7 @@ use bytes::{Buf as _, Bytes};
 use denobridge_core::schema::SchemaCatalog;
 use flate2::Crc;
 
-use super::{Responses, index};
+use super::{SchemaResponses, index};
 
 /// Identifies the format and its version.
 const MAGIC: &[u8] = b"denobridge-schema-1";
@@ -36,8 +36,8 @@ pub trait SchemaStore: Send + Sync {
     fn discard(&self);
 }
 
-pub(super) fn save(store: &dyn SchemaStore, responses: &Responses) {
-    let Responses { protocol, schema, identities } = responses;
+pub(super) fn save(store: &dyn SchemaStore, responses: &SchemaResponses) {
+    let SchemaResponses { protocol, schema, identities } = responses;
     let header = [MAGIC, &protocol.to_be_bytes(), &(schema.len() as u64).to_be_bytes()].concat();
     store.save(&[&header, schema, identities, &checksum(&[store.key().as_bytes(), &header, schema, identities])]);
 }
@@ -47,21 +47,21 @@ pub(super) fn load(store: &dyn SchemaStore, protocol: u32) -> Option<SchemaCatal
     let mut entry = Vec::new();
     store.open()?.read_to_end(&mut entry).ok()?;
     let responses = parse(store.key(), &entry.into()).filter(|responses| responses.protocol == protocol);
-    let catalog = responses.and_then(|responses| index::catalog(&responses).ok());
+    let catalog = responses.and_then(|responses| index::build_catalog(&responses).ok());
     if catalog.is_none() {
         store.discard();
     }
     catalog
 }
 
-fn parse(key: &str, entry: &Bytes) -> Option<Responses> {
+fn parse(key: &str, entry: &Bytes) -> Option<SchemaResponses> {
     let (content, _) =
         entry.split_last_chunk().filter(|(content, stored)| checksum(&[key.as_bytes(), content]) == **stored)?;
     let mut rest = content.strip_prefix(MAGIC)?;
     let protocol = rest.try_get_u32().ok()?;
     let length = usize::try_from(rest.try_get_u64().ok()?).ok()?;
     let (schema, identities) = rest.split_at_checked(length)?;
-    Some(Responses { protocol, schema: entry.slice_ref(schema), identities: entry.slice_ref(identities) })
+    Some(SchemaResponses { protocol, schema: entry.slice_ref(schema), identities: entry.slice_ref(identities) })
 }
 
 fn checksum(parts: &[&[u8]]) -> [u8; 4] {

@@ -51,7 +51,7 @@ fn identities() -> pb::get_resource_identity_schemas::Response {
     pb::get_resource_identity_schemas::Response { identity_schemas, diagnostics: Vec::new() }
 }
 
-fn decoded_eagerly(response: Response) -> GetProviderSchemaResponse {
+fn decode_eagerly(response: Response) -> GetProviderSchemaResponse {
     host::provider_schema(response, identities().identity_schemas)
 }
 
@@ -130,7 +130,7 @@ async fn lazy_and_cached_match_eager_decode() {
     let five = wire5::provider_schema(Response { state_store_schemas: BTreeMap::new(), ..response() });
     let cases = [(6, response().encode_to_vec(), response()), (5, five.encode_to_vec(), wire5::widened_schema(five))];
     for (protocol, encoded, response) in cases {
-        let (fixture, expected) = (Fixture::serve(protocol, encoded).await, decoded_eagerly(response));
+        let (fixture, expected) = (Fixture::serve(protocol, encoded).await, decode_eagerly(response));
         assert_eq!(fixture.load(2).await.complete().unwrap(), expected);
         assert_eq!(fixture.load(0).await.complete().unwrap(), expected);
     }
@@ -146,7 +146,7 @@ async fn follows_protobuf_merge_rules() {
     // Field 15 as a varint, 64 bits, a string and 32 bits.
     let unknown = b"\x78\x80\x01\x79eight...\x7a\x02ab\x7dfour".to_vec();
     let encoded = [response().encode_to_vec(), unknown, update.encode_to_vec()].concat();
-    let expected = decoded_eagerly(Response::decode(&*encoded).unwrap());
+    let expected = decode_eagerly(Response::decode(&*encoded).unwrap());
     assert_eq!(Fixture::serve(6, encoded).await.load(2).await.complete().unwrap(), expected);
 }
 
@@ -214,5 +214,5 @@ async fn cache_overwrite_does_not_affect_client() {
     fixture.load(2).await;
     let catalog = fixture.load(0).await;
     fs::write(fixture.store.path(), "corrupt").unwrap();
-    assert_eq!(catalog.complete().unwrap(), decoded_eagerly(response()));
+    assert_eq!(catalog.complete().unwrap(), decode_eagerly(response()));
 }

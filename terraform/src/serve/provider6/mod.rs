@@ -24,23 +24,23 @@ use crate::wire5;
 use crate::wire6::{self, Component, ComponentKind, Components};
 
 /// How long cancelled calls have to clean up at shutdown.
-const CLEAN_UP_LIMIT: Duration = Duration::from_millis(300);
+const CLEANUP_TIMEOUT: Duration = Duration::from_millis(300);
 // Hosts kill the plugin two seconds after `Shutdown`.
-const _: () = assert!(super::ending::DRAIN_LIMIT.as_millis() + CLEAN_UP_LIMIT.as_millis() < 2_000);
+const _: () = assert!(super::shutdown::DRAIN_TIMEOUT.as_millis() + CLEANUP_TIMEOUT.as_millis() < 2_000);
 
 /// Whether the provider may be configured again: a host that starts a plugin configures it once, while in debug mode one
 /// process serves many runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Rerun {
+pub(super) enum Reconfigure {
     Allowed,
-    Refused,
+    Denied,
 }
 
 /// The gRPC service's state.
 pub(super) struct ProviderService {
     provider: Arc<dyn Provider>,
     log: Arc<dyn LogSink>,
-    rerun: Rerun,
+    rerun: Reconfigure,
     configured: AtomicBool,
     /// The first schema returned without errors.
     schema: OnceCell<Arc<GetProviderSchemaResponse>>,
@@ -54,30 +54,30 @@ pub(super) struct ProviderService {
 }
 
 /// The reason that a call produced no response.
-enum Failure {
+enum CallFailure {
     Call(CallError),
     Panic(String),
 }
 
-impl Failure {
+impl CallFailure {
     fn is_unimplemented(&self) -> bool {
         matches!(self, Self::Call(CallError::Unimplemented { .. }))
     }
 }
 
 /// Treats an unimplemented validation RPC as success.
-fn without_objections<R: Default>(checked: Result<R, Failure>) -> Result<R, Failure> {
+fn ignore_unimplemented<R: Default>(checked: Result<R, CallFailure>) -> Result<R, CallFailure> {
     match checked {
         Err(failure) if failure.is_unimplemented() => Ok(R::default()),
         checked => checked,
     }
 }
 
-impl From<Failure> for Diagnostics {
+impl From<CallFailure> for Diagnostics {
     /// Hosts report gRPC errors as generic plugin failures, whereas diagnostics display the provider's message.
-    fn from(failure: Failure) -> Self {
+    fn from(failure: CallFailure) -> Self {
         let (summary, detail) = match failure {
-            Failure::Call(error) => {
+            CallFailure::Call(error) => {
                 let summary = match &error {
                     CallError::Unimplemented { .. } => "Not supported by this provider",
                     CallError::Cancelled => "Operation cancelled",
@@ -87,7 +87,7 @@ impl From<Failure> for Diagnostics {
                 };
                 (summary, error.to_string())
             }
-            Failure::Panic(message) => (
+            CallFailure::Panic(message) => (
                 "The provider panicked",
                 format!("This is a bug in the provider; please report it to its developers. Panic message: {message}"),
             ),
@@ -97,7 +97,7 @@ impl From<Failure> for Diagnostics {
 }
 
 impl ProviderService {
-    pub(super) fn new(provider: Arc<dyn Provider>, log: Arc<dyn LogSink>, rerun: Rerun) -> Self {
+    pub(super) fn new(provider: Arc<dyn Provider>, log: Arc<dyn LogSink>, rerun: Reconfigure) -> Self {
         Self {
             provider,
             log,
@@ -113,19 +113,19 @@ impl ProviderService {
     }
 
     /// Cancels running calls and waits briefly for their cleanup.
-    pub(super) async fn end(&self) {
+    pub(super) async fn shutdown(&self) {
         self.cancel_running();
         self.tasks.close();
-        let _ = tokio::time::timeout(CLEAN_UP_LIMIT, self.tasks.wait()).await;
+        let _ = tokio::time::timeout(CLEANUP_TIMEOUT, self.tasks.wait()).await;
     }
 
     /// Calls the provider and waits for its response.
-    async fn ask<R, F>(&self, ask: impl FnOnce(Arc<dyn Provider>, Call) -> F) -> Result<R, Failure>
+    async fn call_provider<R, F>(&self, ask: impl FnOnce(Arc<dyn Provider>, Call) -> F) -> Result<R, CallFailure>
     where
         R: Send + 'static,
         F: Future<Output = Result<R, CallError>> + Send + 'static,
     {
-        let (response, guard) = self.ask_for_stream(ask).await?;
+        let (response, guard) = self.call_streaming(ask).await?;
         guard.disarm();
         Ok(response)
     }
@@ -134,10 +134,10 @@ impl ProviderService {
     ///
     /// The call runs in its own task. This isolates panics, and lets the provider handle cancellation when the host
     /// disconnects instead of being dropped midway.
-    async fn ask_for_stream<R, F>(
+    async fn call_streaming<R, F>(
         &self,
         ask: impl FnOnce(Arc<dyn Provider>, Call) -> F,
-    ) -> Result<(R, DropGuard), Failure>
+    ) -> Result<(R, DropGuard), CallFailure>
     where
         R: Send + 'static,
         F: Future<Output = Result<R, CallError>> + Send + 'static,
@@ -147,11 +147,13 @@ impl ProviderService {
         let call = Call::new().with_cancellation(cancellation.clone());
         let call = call.with_log(Arc::clone(&self.log)).with_progress(progress);
         let guard = cancellation.drop_guard();
-        match self.tasks.spawn(panic::answering(ask(Arc::clone(&self.provider), call))).await {
-            Ok(response) => response.map(|response| (response, guard)).map_err(Failure::Call),
-            Err(error) if error.is_panic() => Err(Failure::Panic(panic::message(&*error.into_panic()).to_owned())),
+        match self.tasks.spawn(panic::scope_request(ask(Arc::clone(&self.provider), call))).await {
+            Ok(response) => response.map(|response| (response, guard)).map_err(CallFailure::Call),
+            Err(error) if error.is_panic() => {
+                Err(CallFailure::Panic(panic::panic_message(&*error.into_panic()).to_owned()))
+            }
             // Only runtime shutdown aborts a task.
-            Err(_) => Err(Failure::Call(CallError::Cancelled)),
+            Err(_) => Err(CallFailure::Call(CallError::Cancelled)),
         }
     }
 
@@ -162,13 +164,14 @@ impl ProviderService {
     }
 
     /// Returns the schema, which is cached unless it has errors.
-    async fn schema(&self) -> Result<Arc<GetProviderSchemaResponse>, Failure> {
+    async fn schema(&self) -> Result<Arc<GetProviderSchemaResponse>, CallFailure> {
         if let Some(known) = self.schema.get() {
             return Ok(Arc::clone(known));
         }
         let request = GetProviderSchemaRequest::default();
-        let asked =
-            self.ask(|provider, call| async move { provider.get_provider_schema(&call, request).await }).await?;
+        let asked = self
+            .call_provider(|provider, call| async move { provider.get_provider_schema(&call, request).await })
+            .await?;
         let asked = Arc::new(asked);
         if !asked.diagnostics.has_errors() {
             // Concurrent requests can both load the schema. Either result is valid.
@@ -223,7 +226,7 @@ impl ProviderService {
     /// Notes that the provider is being configured.
     fn begin_configuration(&self) -> Result<(), Diagnostics> {
         let again = self.configured.swap(true, Ordering::Relaxed);
-        if again && self.rerun == Rerun::Refused {
+        if again && self.rerun == Reconfigure::Denied {
             let detail =
                 "A plugin process can only be configured once. This is a bug in the program that started the plugin.";
             return Err(Diagnostic::error("Provider already configured", detail).into());
@@ -245,12 +248,12 @@ mod tests {
 
     /// Fails the first schema request, then returns many resource types.
     #[derive(Default)]
-    struct Many {
+    struct LargeProvider {
         asked: AtomicUsize,
     }
 
     #[async_trait]
-    impl Provider for Many {
+    impl Provider for LargeProvider {
         async fn get_provider_schema(
             &self,
             _: &Call,
@@ -272,9 +275,9 @@ mod tests {
     /// whereas a second conversion would allocate new ones.
     #[tokio::test]
     async fn converts_schema_once_per_protocol() {
-        let provider = Arc::new(Many::default());
+        let provider = Arc::new(LargeProvider::default());
         let log = Arc::new(HostLog::from_environment("many", None, |_| None));
-        let service = ProviderService::new(Arc::clone(&provider) as Arc<dyn Provider>, log, Rerun::Refused);
+        let service = ProviderService::new(Arc::clone(&provider) as Arc<dyn Provider>, log, Reconfigure::Denied);
         assert_eq!(service.protocol_5_schema().await.diagnostics[0].summary, "Not yet");
 
         let of_6 = |schema: pb6::get_provider_schema::Response| {

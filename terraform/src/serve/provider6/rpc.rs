@@ -6,21 +6,21 @@ use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-use super::streams::{guarded, up_to_completion};
-use super::{ProviderService, without_objections};
+use super::streams::{guard_stream, until_completed};
+use super::{ProviderService, ignore_unimplemented};
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::{self, ComponentKind};
 
-/// Calls the provider: `ask!(self.read_resource(request))`.
-macro_rules! ask {
+/// Calls the provider: `call_provider!(self.read_resource(request))`.
+macro_rules! call_provider {
     ($self:ident.$method:ident($request:expr)) => {{
         let request = $request;
-        $self.ask(move |provider, call| async move { provider.$method(&call, request).await })
+        $self.call_provider(move |provider, call| async move { provider.$method(&call, request).await })
     }};
 }
 
-/// Builds a response from steps that can return early with diagnostics: `answer!(module, { steps })`.
-macro_rules! answer {
+/// Builds a response from steps that can return early with diagnostics: `respond!(module, { steps })`.
+macro_rules! respond {
     ($message:ident, $steps:block) => {{
         let answered: Result<pb::$message::Response, Diagnostics> = async { Ok($steps) }.await;
         // Some responses only contain diagnostics.
@@ -35,10 +35,10 @@ macro_rules! answer {
 /// Handles an RPC that only returns diagnostics for one component.
 macro_rules! diagnose {
     ($self:ident, $message:ident, $kind:ident($name:ident), $request:ident) => {
-        answer!($message, {
+        respond!($message, {
             let request = $request.into_inner();
             $self.component(ComponentKind::$kind, &request.$name).await?;
-            let response = ask!($self.$message(request.into())).await?;
+            let response = call_provider!($self.$message(request.into())).await?;
             pb::$message::Response { diagnostics: wire6::diagnostics(response.diagnostics) }
         })
     };
@@ -47,10 +47,10 @@ macro_rules! diagnose {
 /// Handles a validation RPC, which succeeds if the provider does not implement it.
 macro_rules! validate {
     ($self:ident, $message:ident, $kind:ident($name:ident), $request:ident) => {
-        answer!($message, {
+        respond!($message, {
             let request = $request.into_inner();
             $self.component(ComponentKind::$kind, &request.$name).await?;
-            let response = without_objections(ask!($self.$message(request.into())).await)?;
+            let response = ignore_unimplemented(call_provider!($self.$message(request.into())).await)?;
             pb::$message::Response { diagnostics: wire6::diagnostics(response.diagnostics) }
         })
     };
@@ -59,10 +59,10 @@ macro_rules! validate {
 /// Handles an RPC whose response is converted by the `wire6` function of the same name.
 macro_rules! convert {
     ($self:ident, $message:ident, $kind:ident($name:ident), $request:ident) => {
-        answer!($message, {
+        respond!($message, {
             let request = $request.into_inner();
             let component = $self.component(ComponentKind::$kind, &request.$name).await?;
-            wire6::$message(ask!($self.$message(request.into())).await?, &component)
+            wire6::$message(call_provider!($self.$message(request.into())).await?, &component)
         })
     };
 }
@@ -75,11 +75,11 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         _: Request<pb::get_metadata::Request>,
     ) -> Result<Response<pb::get_metadata::Response>, Status> {
-        answer!(get_metadata, {
-            match ask!(self.get_metadata(GetMetadataRequest::default())).await {
+        respond!(get_metadata, {
+            match call_provider!(self.get_metadata(GetMetadataRequest::default())).await {
                 Ok(response) => wire6::get_metadata(response),
                 Err(failure) if failure.is_unimplemented() => {
-                    wire6::get_metadata(wire6::metadata_of(&*self.schema().await?))
+                    wire6::get_metadata(wire6::metadata_from_schema(&*self.schema().await?))
                 }
                 Err(failure) => Err(failure)?,
             }
@@ -97,7 +97,7 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         _: Request<pb::get_resource_identity_schemas::Request>,
     ) -> Result<Response<pb::get_resource_identity_schemas::Response>, Status> {
-        answer!(get_resource_identity_schemas, {
+        respond!(get_resource_identity_schemas, {
             pb::get_resource_identity_schemas::Response {
                 identity_schemas: wire6::identity_schemas(&self.schema().await?.schema.identities),
                 diagnostics: Vec::new(),
@@ -109,8 +109,9 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         request: Request<pb::validate_provider_config::Request>,
     ) -> Result<Response<pb::validate_provider_config::Response>, Status> {
-        answer!(validate_provider_config, {
-            let response = without_objections(ask!(self.validate_provider_config(request.into_inner().into())).await)?;
+        respond!(validate_provider_config, {
+            let response =
+                ignore_unimplemented(call_provider!(self.validate_provider_config(request.into_inner().into())).await)?;
             pb::validate_provider_config::Response { diagnostics: wire6::diagnostics(response.diagnostics) }
         })
     }
@@ -119,9 +120,9 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         request: Request<pb::configure_provider::Request>,
     ) -> Result<Response<pb::configure_provider::Response>, Status> {
-        answer!(configure_provider, {
+        respond!(configure_provider, {
             self.begin_configuration()?;
-            let response = ask!(self.configure_provider(request.into_inner().into())).await?;
+            let response = call_provider!(self.configure_provider(request.into_inner().into())).await?;
             pb::configure_provider::Response { diagnostics: wire6::diagnostics(response.diagnostics) }
         })
     }
@@ -131,7 +132,7 @@ impl pb::provider_server::Provider for ProviderService {
         _: Request<pb::stop_provider::Request>,
     ) -> Result<Response<pb::stop_provider::Response>, Status> {
         self.cancel_running();
-        let error = match ask!(self.stop_provider(StopProviderRequest::default())).await {
+        let error = match call_provider!(self.stop_provider(StopProviderRequest::default())).await {
             Ok(response) => response.error,
             // Cancelling the running calls is enough.
             Err(failure) if failure.is_unimplemented() => String::new(),
@@ -188,10 +189,10 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         request: Request<pb::import_resource_state::Request>,
     ) -> Result<Response<pb::import_resource_state::Response>, Status> {
-        answer!(import_resource_state, {
+        respond!(import_resource_state, {
             let request = request.into_inner();
             self.component(ComponentKind::Resource, &request.type_name).await?;
-            let response = ask!(self.import_resource_state(request.into())).await?;
+            let response = call_provider!(self.import_resource_state(request.into())).await?;
             let offered = self.schema().await?;
             wire6::import_resource_state(response, |type_name| {
                 self.components.find(&offered.schema, ComponentKind::Resource, type_name)
@@ -259,7 +260,7 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         _: Request<pb::get_functions::Request>,
     ) -> Result<Response<pb::get_functions::Response>, Status> {
-        answer!(get_functions, {
+        respond!(get_functions, {
             pb::get_functions::Response {
                 functions: wire6::functions(&self.schema().await?.schema.functions),
                 diagnostics: Vec::new(),
@@ -278,7 +279,7 @@ impl pb::provider_server::Provider for ProviderService {
                 let detail = format!("This provider has no function {:?}.", request.name);
                 return Err(Diagnostic::error("Function not found", detail).into());
             };
-            Ok(wire6::call_function(ask!(self.call_function(request.into())).await?, &signature.returns))
+            Ok(wire6::call_function(call_provider!(self.call_function(request.into())).await?, &signature.returns))
         }
         .await;
         Ok(Response::new(called.unwrap_or_else(Into::into)))
@@ -306,14 +307,14 @@ impl pb::provider_server::Provider for ProviderService {
             let resource = self.component(ComponentKind::Resource, &request.type_name).await?;
             let request = request.into();
             let asked = self
-                .ask_for_stream(|provider, call| async move { provider.list_resource(&call, request).await })
+                .call_streaming(|provider, call| async move { provider.list_resource(&call, request).await })
                 .await?;
             Ok((resource, asked))
         }
         .await;
         let events = match begun {
             Err(messages) => stream::iter([failed(messages)]).boxed(),
-            Ok((resource, (response, guard))) => guarded(response.events, guard)
+            Ok((resource, (response, guard))) => guard_stream(response.events, guard)
                 .map(move |event| match event {
                     Ok(event) => wire6::list_resource_event(event, &resource),
                     Err(messages) => failed(messages),
@@ -334,10 +335,10 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         request: Request<pb::plan_action::Request>,
     ) -> Result<Response<pb::plan_action::Response>, Status> {
-        answer!(plan_action, {
+        respond!(plan_action, {
             let request = request.into_inner();
             self.component(ComponentKind::Action, &request.action_type).await?;
-            ask!(self.plan_action(request.into())).await?.into()
+            call_provider!(self.plan_action(request.into())).await?.into()
         })
     }
 
@@ -352,13 +353,13 @@ impl pb::provider_server::Provider for ProviderService {
             self.component(ComponentKind::Action, &request.action_type).await?;
             let request = request.into();
             Ok(self
-                .ask_for_stream(|provider, call| async move { provider.invoke_action(&call, request).await })
+                .call_streaming(|provider, call| async move { provider.invoke_action(&call, request).await })
                 .await?)
         }
         .await;
         let events = match begun {
-            Err(messages) => stream::iter([wire6::completed(messages)]).boxed(),
-            Ok((response, guard)) => up_to_completion(guarded(response.events, guard)),
+            Err(messages) => stream::iter([wire6::completed_event(messages)]).boxed(),
+            Ok((response, guard)) => until_completed(guard_stream(response.events, guard)),
         };
         Ok(Response::new(events.map(Ok).boxed()))
     }
@@ -374,10 +375,10 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         request: Request<pb::configure_state_store::Request>,
     ) -> Result<Response<pb::configure_state_store::Response>, Status> {
-        answer!(configure_state_store, {
+        respond!(configure_state_store, {
             let request = request.into_inner();
             self.component(ComponentKind::StateStore, &request.type_name).await?;
-            ask!(self.configure_state_store(request.into())).await?.into()
+            call_provider!(self.configure_state_store(request.into())).await?.into()
         })
     }
 
@@ -392,14 +393,14 @@ impl pb::provider_server::Provider for ProviderService {
             self.component(ComponentKind::StateStore, &request.type_name).await?;
             let request = request.into();
             Ok(self
-                .ask_for_stream(|provider, call| async move { provider.read_state_bytes(&call, request).await })
+                .call_streaming(|provider, call| async move { provider.read_state_bytes(&call, request).await })
                 .await?)
         }
         .await;
         let chunks = match begun {
             Err(messages) => stream::iter([Err(messages)]).boxed(),
             Ok((response, guard)) => {
-                guarded(response.chunks, guard).map(|chunk| chunk.and_then(std::convert::identity)).boxed()
+                guard_stream(response.chunks, guard).map(|chunk| chunk.and_then(std::convert::identity)).boxed()
             }
         };
         Ok(Response::new(chunks.map(|chunk| Ok(wire6::read_state_chunk(chunk))).boxed()))
@@ -411,15 +412,15 @@ impl pb::provider_server::Provider for ProviderService {
     ) -> Result<Response<pb::write_state_bytes::Response>, Status> {
         let mut chunks = request.into_inner();
         let first = chunks.message().await?.ok_or_else(|| Status::invalid_argument("the state stream is empty"))?;
-        answer!(write_state_bytes, {
+        respond!(write_state_bytes, {
             let meta = first.meta.clone().unwrap_or_default();
             self.component(ComponentKind::StateStore, &meta.type_name).await?;
             let request = WriteStateBytesRequest {
                 type_name: meta.type_name.into(),
                 state_id: meta.state_id,
-                chunks: wire6::written_chunks(first, chunks),
+                chunks: wire6::incoming_chunks(first, chunks),
             };
-            let response = ask!(self.write_state_bytes(request)).await?;
+            let response = call_provider!(self.write_state_bytes(request)).await?;
             pb::write_state_bytes::Response { diagnostics: wire6::diagnostics(response.diagnostics) }
         })
     }
@@ -428,10 +429,10 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         request: Request<pb::lock_state::Request>,
     ) -> Result<Response<pb::lock_state::Response>, Status> {
-        answer!(lock_state, {
+        respond!(lock_state, {
             let request = request.into_inner();
             self.component(ComponentKind::StateStore, &request.type_name).await?;
-            ask!(self.lock_state(request.into())).await?.into()
+            call_provider!(self.lock_state(request.into())).await?.into()
         })
     }
 
@@ -446,10 +447,10 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         request: Request<pb::get_states::Request>,
     ) -> Result<Response<pb::get_states::Response>, Status> {
-        answer!(get_states, {
+        respond!(get_states, {
             let request = request.into_inner();
             self.component(ComponentKind::StateStore, &request.type_name).await?;
-            ask!(self.get_states(request.into())).await?.into()
+            call_provider!(self.get_states(request.into())).await?.into()
         })
     }
 

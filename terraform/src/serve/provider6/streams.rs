@@ -9,27 +9,27 @@ use futures::stream::BoxStream;
 use tokio_util::sync::DropGuard;
 
 use super::super::panic;
-use super::Failure;
+use super::CallFailure;
 use crate::proto::tfplugin6 as pb;
 use crate::{streams, wire6};
 
 /// A provider's stream: a panic in it becomes its last item, and dropping it cancels the call.
-pub(super) fn guarded<T: Send + 'static>(
+pub(super) fn guard_stream<T: Send + 'static>(
     events: BoxStream<'static, T>,
     guard: DropGuard,
 ) -> BoxStream<'static, Result<T, Diagnostics>> {
     // Nothing of the stream is used after a panic.
-    AssertUnwindSafe(panic::answering_in_parts(events))
+    AssertUnwindSafe(panic::scope_stream(events))
         .catch_unwind()
         .map(move |event| {
             let _cancels_when_dropped = &guard;
-            event.map_err(|payload| Failure::Panic(panic::message(&*payload).to_owned()).into())
+            event.map_err(|payload| CallFailure::Panic(panic::panic_message(&*payload).to_owned()).into())
         })
         .boxed()
 }
 
 /// Ends an action's stream at its completion event, adding one if the provider sends none.
-pub(super) fn up_to_completion(
+pub(super) fn until_completed(
     events: BoxStream<'static, Result<InvokeActionEvent, Diagnostics>>,
 ) -> BoxStream<'static, pb::invoke_action::Event> {
     let unfinished = Diagnostic::error(
@@ -38,5 +38,5 @@ pub(super) fn up_to_completion(
          provider.",
     );
     let events = events.map(|event| event.map_or_else(InvokeActionEvent::Completed, std::convert::identity));
-    streams::up_to_completion(events, unfinished).map(wire6::invoke_action_event).boxed()
+    streams::until_completed(events, unfinished).map(wire6::invoke_action_event).boxed()
 }

@@ -6,15 +6,15 @@ use denobridge_core::provider::{
     ValidateActionConfigResponse,
 };
 
-use super::{Types, client_capabilities, deferred, diagnostics};
+use super::{RequestTypes, client_capabilities, deferred, diagnostics};
 use crate::proto::tfplugin6 as pb;
 
 /// Checks an action's configuration.
 pub(crate) fn validate_action_config(
     request: ValidateActionConfigRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::validate_action_config::Request, CallError> {
-    let config = types.value(&request.config, "configuration")?;
+    let config = types.encode_value(&request.config, "configuration")?;
     Ok(pb::validate_action_config::Request { action_type: request.type_name.to_string(), config })
 }
 
@@ -25,9 +25,12 @@ impl From<pb::validate_action_config::Response> for ValidateActionConfigResponse
 }
 
 /// Encodes a request to plan an action.
-pub(crate) fn plan_action(request: PlanActionRequest, types: &Types) -> Result<pb::plan_action::Request, CallError> {
+pub(crate) fn plan_action(
+    request: PlanActionRequest,
+    types: &RequestTypes,
+) -> Result<pb::plan_action::Request, CallError> {
     Ok(pb::plan_action::Request {
-        config: types.value(&request.config, "configuration")?,
+        config: types.encode_value(&request.config, "configuration")?,
         action_type: request.type_name.to_string(),
         client_capabilities: client_capabilities(request.client_capabilities),
     })
@@ -42,10 +45,10 @@ impl From<pb::plan_action::Response> for PlanActionResponse {
 /// Runs an action.
 pub(crate) fn invoke_action(
     request: InvokeActionRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::invoke_action::Request, CallError> {
     Ok(pb::invoke_action::Request {
-        config: types.value(&request.config, "configuration")?,
+        config: types.encode_value(&request.config, "configuration")?,
         action_type: request.type_name.to_string(),
         client_capabilities: client_capabilities(request.client_capabilities),
     })

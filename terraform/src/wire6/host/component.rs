@@ -10,7 +10,7 @@ use denobridge_core::provider::{
     ValidateEphemeralResourceConfigRequest, ValidateEphemeralResourceConfigResponse,
 };
 
-use super::{Types, client_capabilities, deferred, diagnostics};
+use super::{RequestTypes, client_capabilities, deferred, diagnostics};
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::ephemeral::non_empty;
 use crate::wire6::value::from_wire;
@@ -18,9 +18,9 @@ use crate::wire6::value::from_wire;
 /// Checks a data source's configuration.
 pub(crate) fn validate_data_resource_config(
     request: ValidateDataResourceConfigRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::validate_data_resource_config::Request, CallError> {
-    let config = types.value(&request.config, "configuration")?;
+    let config = types.encode_value(&request.config, "configuration")?;
     Ok(pb::validate_data_resource_config::Request { type_name: request.type_name.to_string(), config })
 }
 
@@ -33,11 +33,11 @@ impl From<pb::validate_data_resource_config::Response> for ValidateDataResourceC
 /// Reads a data source.
 pub(crate) fn read_data_source(
     request: ReadDataSourceRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::read_data_source::Request, CallError> {
     Ok(pb::read_data_source::Request {
-        config: types.value(&request.config, "configuration")?,
-        provider_meta: types.meta(&request.provider_meta)?,
+        config: types.encode_value(&request.config, "configuration")?,
+        provider_meta: types.encode_meta(&request.provider_meta)?,
         type_name: request.type_name.to_string(),
         client_capabilities: client_capabilities(request.client_capabilities),
     })
@@ -56,9 +56,9 @@ impl From<pb::read_data_source::Response> for ReadDataSourceResponse {
 /// Checks an ephemeral resource's configuration.
 pub(crate) fn validate_ephemeral_resource_config(
     request: ValidateEphemeralResourceConfigRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::validate_ephemeral_resource_config::Request, CallError> {
-    let config = types.value(&request.config, "configuration")?;
+    let config = types.encode_value(&request.config, "configuration")?;
     Ok(pb::validate_ephemeral_resource_config::Request { type_name: request.type_name.to_string(), config })
 }
 
@@ -71,10 +71,10 @@ impl From<pb::validate_ephemeral_resource_config::Response> for ValidateEphemera
 /// Opens an ephemeral resource.
 pub(crate) fn open_ephemeral_resource(
     request: OpenEphemeralResourceRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::open_ephemeral_resource::Request, CallError> {
     Ok(pb::open_ephemeral_resource::Request {
-        config: types.value(&request.config, "configuration")?,
+        config: types.encode_value(&request.config, "configuration")?,
         type_name: request.type_name.to_string(),
         client_capabilities: client_capabilities(request.client_capabilities),
     })
@@ -84,7 +84,7 @@ impl From<pb::open_ephemeral_resource::Response> for OpenEphemeralResourceRespon
     fn from(response: pb::open_ephemeral_resource::Response) -> Self {
         Self {
             diagnostics: diagnostics(response.diagnostics),
-            renew_at: response.renew_at.and_then(time),
+            renew_at: response.renew_at.and_then(to_system_time),
             result: from_wire(response.result),
             private: response.private.unwrap_or_default(),
             deferred: deferred(response.deferred),
@@ -104,7 +104,7 @@ impl From<pb::renew_ephemeral_resource::Response> for RenewEphemeralResourceResp
     fn from(response: pb::renew_ephemeral_resource::Response) -> Self {
         Self {
             diagnostics: diagnostics(response.diagnostics),
-            renew_at: response.renew_at.and_then(time),
+            renew_at: response.renew_at.and_then(to_system_time),
             private: response.private.unwrap_or_default(),
         }
     }
@@ -125,6 +125,6 @@ impl From<pb::close_ephemeral_resource::Response> for CloseEphemeralResourceResp
 }
 
 /// A timestamp outside the system's range means never.
-fn time(timestamp: prost_types::Timestamp) -> Option<SystemTime> {
+fn to_system_time(timestamp: prost_types::Timestamp) -> Option<SystemTime> {
     SystemTime::try_from(timestamp).ok()
 }

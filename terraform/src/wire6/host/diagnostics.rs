@@ -13,14 +13,14 @@ pub(crate) fn from_wire(diagnostics: Vec<pb::Diagnostic>) -> Diagnostics {
             pb::diagnostic::Severity::Warning => Severity::Warning,
             pb::diagnostic::Severity::Error | pb::diagnostic::Severity::Invalid => Severity::Error,
         };
-        let attribute = diagnostic.attribute.map(path).unwrap_or_default();
+        let attribute = diagnostic.attribute.map(decode_path).unwrap_or_default();
         messages.push(Diagnostic { severity, summary: diagnostic.summary, detail: diagnostic.detail, attribute });
     }
     messages
 }
 
 /// Truncates the path at the first unknown step.
-pub(super) fn path(path: pb::AttributePath) -> Path {
+pub(super) fn decode_path(path: pb::AttributePath) -> Path {
     use pb::attribute_path::step::Selector;
     let steps = path.steps.into_iter().map_while(|step| {
         Some(match step.selector? {

@@ -6,17 +6,17 @@ use denobridge_core::provider::{
     ListResourceEvent, ListResourceRequest, ValidateListResourceConfigRequest, ValidateListResourceConfigResponse,
 };
 
-use super::{Types, diagnostics, encode};
+use super::{RequestTypes, diagnostics, encode};
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::value::{from_wire, identity_from_wire};
 
 /// Checks a list resource's configuration.
 pub(crate) fn validate_list_resource_config(
     request: ValidateListResourceConfigRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::validate_list_resource_config::Request, CallError> {
     Ok(pb::validate_list_resource_config::Request {
-        config: types.value(&request.config, "configuration")?,
+        config: types.encode_value(&request.config, "configuration")?,
         include_resource_object: encode(&request.include_resource_object, &Type::Bool, "include_resource argument")?,
         limit: encode(&request.limit, &Type::Number, "limit argument")?,
         type_name: request.type_name.to_string(),
@@ -32,10 +32,10 @@ impl From<pb::validate_list_resource_config::Response> for ValidateListResourceC
 /// Lists existing objects.
 pub(crate) fn list_resource(
     request: ListResourceRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::list_resource::Request, CallError> {
     Ok(pb::list_resource::Request {
-        config: types.value(&request.config, "configuration")?,
+        config: types.encode_value(&request.config, "configuration")?,
         type_name: request.type_name.to_string(),
         include_resource_object: request.include_resource_object,
         limit: request.limit,

@@ -42,27 +42,27 @@ use super::Component;
 use crate::proto::tfplugin6 as pb;
 
 /// The types of the values in a component's requests.
-pub(crate) struct Types {
+pub(crate) struct RequestTypes {
     /// The component's types.
     pub component: Arc<Component>,
     /// The type of the `provider_meta` block, if any.
     pub meta: Option<Type>,
 }
 
-impl Types {
+impl RequestTypes {
     /// A configuration or state of the component.
-    fn value(&self, value: &DynamicValue, what: &str) -> Result<Option<pb::DynamicValue>, CallError> {
+    fn encode_value(&self, value: &DynamicValue, what: &str) -> Result<Option<pb::DynamicValue>, CallError> {
         encode(value, &self.component.ty, what)
     }
 
     /// The identity; `None` where the resource has none or none is known.
-    fn identity(&self, identity: Option<&DynamicValue>) -> Result<Option<pb::ResourceIdentityData>, CallError> {
+    fn encode_identity(&self, identity: Option<&DynamicValue>) -> Result<Option<pb::ResourceIdentityData>, CallError> {
         let (Some(identity), Some(ty)) = (identity, &self.component.identity) else { return Ok(None) };
         Ok(Some(pb::ResourceIdentityData { identity_data: encode(identity, ty, "resource identity")? }))
     }
 
     /// The `provider_meta` block. Terraform core sends none to a provider that has no schema for it.
-    fn meta(&self, meta: &DynamicValue) -> Result<Option<pb::DynamicValue>, CallError> {
+    fn encode_meta(&self, meta: &DynamicValue) -> Result<Option<pb::DynamicValue>, CallError> {
         let Some(ty) = &self.meta else { return Ok(None) };
         encode(meta, ty, "provider_meta block")
     }

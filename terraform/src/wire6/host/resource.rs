@@ -12,18 +12,18 @@ use denobridge_core::provider::{
     ValidateResourceConfigResponse,
 };
 
-use super::diagnostics::path;
-use super::{Types, client_capabilities, deferred, diagnostics, raw_state};
+use super::diagnostics::decode_path;
+use super::{RequestTypes, client_capabilities, deferred, diagnostics, raw_state};
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::value::{from_wire, identity_from_wire};
 
 /// Checks a configuration.
 pub(crate) fn validate_resource_config(
     request: ValidateResourceConfigRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::validate_resource_config::Request, CallError> {
     Ok(pb::validate_resource_config::Request {
-        config: types.value(&request.config, "configuration")?,
+        config: types.encode_value(&request.config, "configuration")?,
         type_name: request.type_name.to_string(),
         client_capabilities: client_capabilities(request.client_capabilities),
     })
@@ -73,12 +73,12 @@ impl From<pb::upgrade_resource_identity::Response> for UpgradeResourceIdentityRe
 /// Encodes a refresh request.
 pub(crate) fn read_resource(
     request: ReadResourceRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::read_resource::Request, CallError> {
     Ok(pb::read_resource::Request {
-        current_state: types.value(&request.current_state, "state")?,
-        provider_meta: types.meta(&request.provider_meta)?,
-        current_identity: types.identity(request.current_identity.as_ref())?,
+        current_state: types.encode_value(&request.current_state, "state")?,
+        provider_meta: types.encode_meta(&request.provider_meta)?,
+        current_identity: types.encode_identity(request.current_identity.as_ref())?,
         type_name: request.type_name.to_string(),
         private: request.private,
         client_capabilities: client_capabilities(request.client_capabilities),
@@ -100,14 +100,14 @@ impl From<pb::read_resource::Response> for ReadResourceResponse {
 /// Encodes a plan request.
 pub(crate) fn plan_resource_change(
     request: PlanResourceChangeRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::plan_resource_change::Request, CallError> {
     Ok(pb::plan_resource_change::Request {
-        prior_state: types.value(&request.prior_state, "prior state")?,
-        proposed_new_state: types.value(&request.proposed_new_state, "proposed new state")?,
-        config: types.value(&request.config, "configuration")?,
-        provider_meta: types.meta(&request.provider_meta)?,
-        prior_identity: types.identity(request.prior_identity.as_ref())?,
+        prior_state: types.encode_value(&request.prior_state, "prior state")?,
+        proposed_new_state: types.encode_value(&request.proposed_new_state, "proposed new state")?,
+        config: types.encode_value(&request.config, "configuration")?,
+        provider_meta: types.encode_meta(&request.provider_meta)?,
+        prior_identity: types.encode_identity(request.prior_identity.as_ref())?,
         type_name: request.type_name.to_string(),
         prior_private: request.prior_private,
         client_capabilities: client_capabilities(request.client_capabilities),
@@ -119,7 +119,7 @@ impl From<pb::plan_resource_change::Response> for PlanResourceChangeResponse {
     fn from(response: pb::plan_resource_change::Response) -> Self {
         Self {
             planned_state: from_wire(response.planned_state),
-            requires_replace: response.requires_replace.into_iter().map(path).collect(),
+            requires_replace: response.requires_replace.into_iter().map(decode_path).collect(),
             planned_private: response.planned_private,
             diagnostics: diagnostics(response.diagnostics),
             legacy_type_system: response.legacy_type_system,
@@ -132,14 +132,14 @@ impl From<pb::plan_resource_change::Response> for PlanResourceChangeResponse {
 /// Encodes an apply request.
 pub(crate) fn apply_resource_change(
     request: ApplyResourceChangeRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::apply_resource_change::Request, CallError> {
     Ok(pb::apply_resource_change::Request {
-        prior_state: types.value(&request.prior_state, "prior state")?,
-        planned_state: types.value(&request.planned_state, "planned state")?,
-        config: types.value(&request.config, "configuration")?,
-        provider_meta: types.meta(&request.provider_meta)?,
-        planned_identity: types.identity(request.planned_identity.as_ref())?,
+        prior_state: types.encode_value(&request.prior_state, "prior state")?,
+        planned_state: types.encode_value(&request.planned_state, "planned state")?,
+        config: types.encode_value(&request.config, "configuration")?,
+        provider_meta: types.encode_meta(&request.provider_meta)?,
+        planned_identity: types.encode_identity(request.planned_identity.as_ref())?,
         type_name: request.type_name.to_string(),
         planned_private: request.planned_private,
     })
@@ -160,10 +160,10 @@ impl From<pb::apply_resource_change::Response> for ApplyResourceChangeResponse {
 /// Encodes an import request.
 pub(crate) fn import_resource_state(
     request: ImportResourceStateRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::import_resource_state::Request, CallError> {
     Ok(pb::import_resource_state::Request {
-        identity: types.identity(request.identity.as_ref())?,
+        identity: types.encode_identity(request.identity.as_ref())?,
         type_name: request.type_name.to_string(),
         id: request.id,
         client_capabilities: client_capabilities(request.client_capabilities),
@@ -189,9 +189,9 @@ impl From<pb::import_resource_state::Response> for ImportResourceStateResponse {
 /// Encodes a request to generate configuration.
 pub(crate) fn generate_resource_config(
     request: GenerateResourceConfigRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::generate_resource_config::Request, CallError> {
-    let state = types.value(&request.state, "state")?;
+    let state = types.encode_value(&request.state, "state")?;
     Ok(pb::generate_resource_config::Request { type_name: request.type_name.to_string(), state })
 }
 

@@ -25,7 +25,7 @@ pub(crate) fn provider_schema(
     identities: BTreeMap<String, pb::ResourceIdentitySchema>,
 ) -> GetProviderSchemaResponse {
     let mut messages = diagnostics(response.diagnostics);
-    let provider = response.provider.map(schema).unwrap_or_else(|| Ok(Schema::default()));
+    let provider = response.provider.map(decode_schema).unwrap_or_else(|| Ok(Schema::default()));
     let provider = provider.unwrap_or_else(|fault| {
         messages.push(Diagnostic::error(SUMMARY, format!("Provider configuration: {fault}")));
         Schema::default()
@@ -34,19 +34,31 @@ pub(crate) fn provider_schema(
     let actions = response.action_schemas.into_iter().filter_map(|(name, action)| Some((name, action.schema?)));
     let schema = ProviderSchema {
         provider,
-        provider_meta: reader.component("provider_meta block", "", response.provider_meta, schema),
-        resources: reader.components(label(SchemaKind::Resource), response.resource_schemas, schema),
-        identities: reader.components("identity schema of resource", identities, identity),
-        data_sources: reader.components(label(SchemaKind::DataSource), response.data_source_schemas, schema),
-        ephemeral_resources: reader.components(
-            label(SchemaKind::EphemeralResource),
-            response.ephemeral_resource_schemas,
-            schema,
+        provider_meta: reader.decode_component("provider_meta block", "", response.provider_meta, decode_schema),
+        resources: reader.decode_components(kind_label(SchemaKind::Resource), response.resource_schemas, decode_schema),
+        identities: reader.decode_components("identity schema of resource", identities, decode_identity),
+        data_sources: reader.decode_components(
+            kind_label(SchemaKind::DataSource),
+            response.data_source_schemas,
+            decode_schema,
         ),
-        list_resources: reader.components(label(SchemaKind::ListResource), response.list_resource_schemas, schema),
-        state_stores: reader.components(label(SchemaKind::StateStore), response.state_store_schemas, schema),
-        actions: reader.components(label(SchemaKind::Action), actions, schema),
-        functions: reader.components("function", response.functions, function),
+        ephemeral_resources: reader.decode_components(
+            kind_label(SchemaKind::EphemeralResource),
+            response.ephemeral_resource_schemas,
+            decode_schema,
+        ),
+        list_resources: reader.decode_components(
+            kind_label(SchemaKind::ListResource),
+            response.list_resource_schemas,
+            decode_schema,
+        ),
+        state_stores: reader.decode_components(
+            kind_label(SchemaKind::StateStore),
+            response.state_store_schemas,
+            decode_schema,
+        ),
+        actions: reader.decode_components(kind_label(SchemaKind::Action), actions, decode_schema),
+        functions: reader.decode_components("function", response.functions, decode_function),
     };
     GetProviderSchemaResponse {
         schema: Arc::new(schema),
@@ -57,10 +69,10 @@ pub(crate) fn provider_schema(
 
 /// Decodes the schema of one type. The error is a user-facing message.
 pub(crate) fn type_schema(kind: SchemaKind, name: &str, wire: pb::Schema) -> Result<Schema, String> {
-    schema(wire).map_err(|fault| skipped(label(kind), name, &fault))
+    decode_schema(wire).map_err(|fault| skipped_message(kind_label(kind), name, &fault))
 }
 
-fn label(kind: SchemaKind) -> &'static str {
+fn kind_label(kind: SchemaKind) -> &'static str {
     match kind {
         SchemaKind::Resource => "resource",
         SchemaKind::DataSource => "data source",
@@ -71,7 +83,7 @@ fn label(kind: SchemaKind) -> &'static str {
     }
 }
 
-fn skipped(kind: &str, name: &str, fault: &str) -> String {
+fn skipped_message(kind: &str, name: &str, fault: &str) -> String {
     let whose = if name.is_empty() { kind.to_owned() } else { format!("{kind} {name}") };
     format!("The {whose} was skipped: {fault}. This is a bug in the provider; please report it to its developers.")
 }
@@ -79,65 +91,69 @@ fn skipped(kind: &str, name: &str, fault: &str) -> String {
 const SUMMARY: &str = CatalogError::INVALID_SUMMARY;
 
 /// An error message that includes the attribute path.
-type Fault = String;
+type ErrorMessage = String;
 
 struct Reader<'m> {
     messages: &'m mut Diagnostics,
 }
 
 impl Reader<'_> {
-    fn components<W, S>(
+    fn decode_components<W, S>(
         &mut self,
         kind: &str,
         components: impl IntoIterator<Item = (String, W)>,
-        read: impl Fn(W) -> Result<S, Fault>,
+        read: impl Fn(W) -> Result<S, ErrorMessage>,
     ) -> BTreeMap<Arc<str>, S> {
         let components = components.into_iter();
         let read = components.filter_map(|(name, wire)| {
-            let schema = self.component(kind, &name, Some(wire), &read)?;
+            let schema = self.decode_component(kind, &name, Some(wire), &read)?;
             Some((Arc::from(name), schema))
         });
         read.collect()
     }
 
-    fn component<W, S>(
+    fn decode_component<W, S>(
         &mut self,
         kind: &str,
         name: &str,
         wire: Option<W>,
-        read: impl Fn(W) -> Result<S, Fault>,
+        read: impl Fn(W) -> Result<S, ErrorMessage>,
     ) -> Option<S> {
         let fault = match read(wire?) {
             Ok(schema) => return Some(schema),
             Err(fault) => fault,
         };
-        self.messages.push(Diagnostic::warning(SUMMARY, skipped(kind, name, &fault)));
+        self.messages.push(Diagnostic::warning(SUMMARY, skipped_message(kind, name, &fault)));
         None
     }
 }
 
-fn schema(schema: pb::Schema) -> Result<Schema, Fault> {
+fn decode_schema(schema: pb::Schema) -> Result<Schema, ErrorMessage> {
     Ok(Schema {
         version: schema.version,
-        block: block(schema.block.unwrap_or_default(), 0, &mut ParsedTypes::default())?,
+        block: decode_block(schema.block.unwrap_or_default(), 0, &mut ParsedTypes::default())?,
     })
 }
 
 /// `depth` counts the enclosing blocks and attributes. prost's recursion limit is reached first.
-fn block(block: pb::schema::Block, depth: usize, types: &mut ParsedTypes) -> Result<Block, Fault> {
+fn decode_block(block: pb::schema::Block, depth: usize, types: &mut ParsedTypes) -> Result<Block, ErrorMessage> {
     if depth > limits::MAX_DEPTH {
         return Err(format!("the schema is nested more than {} levels deep", limits::MAX_DEPTH));
     }
     Ok(Block {
-        attributes: convert_all(block.attributes, |found| attribute(found, depth + 1, types))?,
-        blocks: convert_all(block.block_types, |found| nested_block(found, depth + 1, types))?,
+        attributes: convert_all(block.attributes, |found| decode_attribute(found, depth + 1, types))?,
+        blocks: convert_all(block.block_types, |found| decode_nested_block(found, depth + 1, types))?,
         description: description(block.description, block.description_kind),
         deprecation: deprecation(block.deprecated, block.deprecation_message),
         computed: block.computed,
     })
 }
 
-fn nested_block(nested: pb::schema::NestedBlock, depth: usize, types: &mut ParsedTypes) -> Result<NestedBlock, Fault> {
+fn decode_nested_block(
+    nested: pb::schema::NestedBlock,
+    depth: usize,
+    types: &mut ParsedTypes,
+) -> Result<NestedBlock, ErrorMessage> {
     use pb::schema::nested_block::NestingMode;
     let name = Arc::<str>::from(nested.type_name.as_str());
     let nesting = match nested.nesting() {
@@ -150,7 +166,7 @@ fn nested_block(nested: pb::schema::NestedBlock, depth: usize, types: &mut Parse
     };
     Ok(NestedBlock {
         nesting,
-        block: block(nested.block.unwrap_or_default(), depth, types).map_err(within(&name))?,
+        block: decode_block(nested.block.unwrap_or_default(), depth, types).map_err(prefix_error(&name))?,
         // A negative bound means no bound.
         min_items: u64::try_from(nested.min_items).unwrap_or(0),
         max_items: u64::try_from(nested.max_items).unwrap_or(0),
@@ -158,11 +174,15 @@ fn nested_block(nested: pb::schema::NestedBlock, depth: usize, types: &mut Parse
     })
 }
 
-fn attribute(attribute: pb::schema::Attribute, depth: usize, types: &mut ParsedTypes) -> Result<Attribute, Fault> {
+fn decode_attribute(
+    attribute: pb::schema::Attribute,
+    depth: usize,
+    types: &mut ParsedTypes,
+) -> Result<Attribute, ErrorMessage> {
     let name = attribute.name;
     let ty = match attribute.nested_type {
-        Some(nested) => AttributeType::Nested(object(nested, &name, depth, types)?),
-        None => AttributeType::Plain(types.parse(attribute.r#type).map_err(within(&name))?),
+        Some(nested) => AttributeType::Nested(decode_object(nested, &name, depth, types)?),
+        None => AttributeType::Plain(types.parse(attribute.r#type).map_err(prefix_error(&name))?),
     };
     Ok(Attribute {
         name: name.into(),
@@ -178,12 +198,12 @@ fn attribute(attribute: pb::schema::Attribute, depth: usize, types: &mut ParsedT
     })
 }
 
-fn object(
+fn decode_object(
     nested: pb::schema::Object,
     name: &str,
     depth: usize,
     types: &mut ParsedTypes,
-) -> Result<NestedObject, Fault> {
+) -> Result<NestedObject, ErrorMessage> {
     use pb::schema::object::NestingMode;
     if depth > limits::MAX_DEPTH {
         return Err(format!("the schema is nested more than {} levels deep", limits::MAX_DEPTH));
@@ -195,38 +215,38 @@ fn object(
         NestingMode::Map => Nesting::Map,
         NestingMode::Invalid => return Err(format!("attribute {name} has an invalid nesting mode")),
     };
-    let attributes = convert_all(nested.attributes, |found| attribute(found, depth + 1, types));
-    Ok(NestedObject { nesting, attributes: attributes.map_err(within(name))? })
+    let attributes = convert_all(nested.attributes, |found| decode_attribute(found, depth + 1, types));
+    Ok(NestedObject { nesting, attributes: attributes.map_err(prefix_error(name))? })
 }
 
-fn identity(schema: pb::ResourceIdentitySchema) -> Result<IdentitySchema, Fault> {
+fn decode_identity(schema: pb::ResourceIdentitySchema) -> Result<IdentitySchema, ErrorMessage> {
     let attributes = schema.identity_attributes.into_iter().map(|attribute| {
         Ok(IdentityAttribute {
-            ty: type_of(&attribute.r#type).map_err(within(&attribute.name))?,
+            ty: parse_type(&attribute.r#type).map_err(prefix_error(&attribute.name))?,
             name: attribute.name.into(),
             required_for_import: attribute.required_for_import,
             optional_for_import: attribute.optional_for_import,
             description: attribute.description,
         })
     });
-    Ok(IdentitySchema { version: schema.version, attributes: attributes.collect::<Result<_, Fault>>()? })
+    Ok(IdentitySchema { version: schema.version, attributes: attributes.collect::<Result<_, ErrorMessage>>()? })
 }
 
-fn function(function: pb::Function) -> Result<FunctionSignature, Fault> {
+fn decode_function(function: pb::Function) -> Result<FunctionSignature, ErrorMessage> {
     let returns = function.r#return.unwrap_or_default();
     Ok(FunctionSignature {
-        parameters: function.parameters.into_iter().map(parameter).collect::<Result<_, _>>()?,
-        variadic: function.variadic_parameter.map(parameter).transpose()?,
-        returns: type_of(&returns.r#type).map_err(within("return value"))?,
+        parameters: function.parameters.into_iter().map(decode_parameter).collect::<Result<_, _>>()?,
+        variadic: function.variadic_parameter.map(decode_parameter).transpose()?,
+        returns: parse_type(&returns.r#type).map_err(prefix_error("return value"))?,
         summary: function.summary,
         description: description(function.description, function.description_kind),
         deprecation: deprecation(false, function.deprecation_message),
     })
 }
 
-fn parameter(parameter: pb::function::Parameter) -> Result<FunctionParameter, Fault> {
+fn decode_parameter(parameter: pb::function::Parameter) -> Result<FunctionParameter, ErrorMessage> {
     Ok(FunctionParameter {
-        ty: type_of(&parameter.r#type).map_err(within(&parameter.name))?,
+        ty: parse_type(&parameter.r#type).map_err(prefix_error(&parameter.name))?,
         name: parameter.name.into(),
         allow_null: parameter.allow_null_value,
         allow_unknown: parameter.allow_unknown_values,
@@ -235,7 +255,10 @@ fn parameter(parameter: pb::function::Parameter) -> Result<FunctionParameter, Fa
 }
 
 /// Converts a list with one allocation of the exact size, which collecting a `Result` does not guarantee.
-fn convert_all<W, S>(wire: Vec<W>, mut convert: impl FnMut(W) -> Result<S, Fault>) -> Result<Vec<S>, Fault> {
+fn convert_all<W, S>(
+    wire: Vec<W>,
+    mut convert: impl FnMut(W) -> Result<S, ErrorMessage>,
+) -> Result<Vec<S>, ErrorMessage> {
     let mut converted = Vec::with_capacity(wire.len());
     for item in wire {
         converted.push(convert(item)?);
@@ -248,20 +271,20 @@ fn convert_all<W, S>(wire: Vec<W>, mut convert: impl FnMut(W) -> Result<S, Fault
 struct ParsedTypes(HashMap<Bytes, Type>);
 
 impl ParsedTypes {
-    fn parse(&mut self, json: Bytes) -> Result<Type, Fault> {
+    fn parse(&mut self, json: Bytes) -> Result<Type, ErrorMessage> {
         match self.0.entry(json) {
             Entry::Occupied(known) => Ok(known.get().clone()),
-            Entry::Vacant(new) => type_of(new.key()).map(|ty| new.insert(ty).clone()),
+            Entry::Vacant(new) => parse_type(new.key()).map(|ty| new.insert(ty).clone()),
         }
     }
 }
 
-fn type_of(json: &[u8]) -> Result<Type, Fault> {
+fn parse_type(json: &[u8]) -> Result<Type, ErrorMessage> {
     type_json::decode(json).map_err(|error| format!("invalid type ({error})"))
 }
 
 /// Prefixes an error with the name of its parent.
-fn within(name: &str) -> impl Fn(Fault) -> Fault {
+fn prefix_error(name: &str) -> impl Fn(ErrorMessage) -> ErrorMessage {
     move |fault| format!("{name}: {fault}")
 }
 
@@ -279,7 +302,7 @@ fn deprecation(deprecated: bool, message: String) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn attribute_of(name: &str, ty: &str) -> pb::schema::Attribute {
+    fn wire_attribute(name: &str, ty: &str) -> pb::schema::Attribute {
         pb::schema::Attribute {
             name: name.to_owned(),
             r#type: ty.to_owned().into(),
@@ -288,7 +311,7 @@ mod tests {
         }
     }
 
-    fn schema_of(attributes: Vec<pb::schema::Attribute>) -> pb::Schema {
+    fn wire_schema(attributes: Vec<pb::schema::Attribute>) -> pb::Schema {
         pb::Schema { version: 2, block: Some(pb::schema::Block { attributes, ..pb::schema::Block::default() }) }
     }
 
@@ -338,15 +361,15 @@ mod tests {
 
     #[test]
     fn skips_and_reports_invalid_components() {
-        let mut odd = attribute_of("rules", "");
+        let mut odd = wire_attribute("rules", "");
         odd.nested_type = Some(pb::schema::Object {
-            attributes: vec![attribute_of("port", "\"nombre\"")],
+            attributes: vec![wire_attribute("port", "\"nombre\"")],
             nesting: pb::schema::object::NestingMode::List.into(),
             ..pb::schema::Object::default()
         });
         let resource_schemas = [
-            ("x_good".to_owned(), schema_of(vec![attribute_of("a", "\"string\"")])),
-            ("x_bad".to_owned(), schema_of(vec![odd])),
+            ("x_good".to_owned(), wire_schema(vec![wire_attribute("a", "\"string\"")])),
+            ("x_bad".to_owned(), wire_schema(vec![odd])),
         ];
         let response = pb::get_provider_schema::Response {
             resource_schemas: resource_schemas.into(),

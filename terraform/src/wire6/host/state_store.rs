@@ -9,15 +9,15 @@ use denobridge_core::provider::{
 use denobridge_core::{CallError, Diagnostics};
 use futures::{Stream, StreamExt as _};
 
-use super::{Types, diagnostics};
+use super::{RequestTypes, diagnostics};
 use crate::proto::tfplugin6 as pb;
 
 /// Checks a state store's configuration.
 pub(crate) fn validate_state_store_config(
     request: ValidateStateStoreConfigRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::validate_state_store_config::Request, CallError> {
-    let config = types.value(&request.config, "configuration")?;
+    let config = types.encode_value(&request.config, "configuration")?;
     Ok(pb::validate_state_store_config::Request { type_name: request.type_name.to_string(), config })
 }
 
@@ -30,10 +30,10 @@ impl From<pb::validate_state_store_config::Response> for ValidateStateStoreConfi
 /// Configures a state store.
 pub(crate) fn configure_state_store(
     request: ConfigureStateStoreRequest,
-    types: &Types,
+    types: &RequestTypes,
 ) -> Result<pb::configure_state_store::Request, CallError> {
     Ok(pb::configure_state_store::Request {
-        config: types.value(&request.config, "configuration")?,
+        config: types.encode_value(&request.config, "configuration")?,
         type_name: request.type_name.to_string(),
         capabilities: Some(pb::StateStoreClientCapabilities { chunk_size: request.chunk_size }),
     })

@@ -11,7 +11,7 @@ use crate::proto::tfplugin5;
 use crate::wire5;
 use crate::wire6::host;
 
-fn flagged(name: &str, flag: impl FnOnce(&mut Attribute)) -> pb::schema::Attribute {
+fn encode_with_flag(name: &str, flag: impl FnOnce(&mut Attribute)) -> pb::schema::Attribute {
     let mut flagged = Attribute::new(name, Type::list(Type::Number));
     flag(&mut flagged);
     attribute(&flagged)
@@ -24,32 +24,32 @@ fn maps_each_attribute_flag() {
         r#type: "[\"list\",\"number\"]".into(),
         ..pb::schema::Attribute::default()
     };
-    assert_eq!(flagged("a", |_| {}), plain);
+    assert_eq!(encode_with_flag("a", |_| {}), plain);
     let expect = |change: fn(&mut pb::schema::Attribute)| {
         let mut expected = plain.clone();
         change(&mut expected);
         expected
     };
-    assert_eq!(flagged("a", |a| a.required = true), expect(|a| a.required = true));
-    assert_eq!(flagged("a", |a| a.optional = true), expect(|a| a.optional = true));
-    assert_eq!(flagged("a", |a| a.computed = true), expect(|a| a.computed = true));
-    assert_eq!(flagged("a", |a| a.sensitive = true), expect(|a| a.sensitive = true));
-    assert_eq!(flagged("a", |a| a.write_only = true), expect(|a| a.write_only = true));
-    assert_eq!(flagged("a", |a| a.deprecation = Some(String::new())), expect(|a| a.deprecated = true));
+    assert_eq!(encode_with_flag("a", |a| a.required = true), expect(|a| a.required = true));
+    assert_eq!(encode_with_flag("a", |a| a.optional = true), expect(|a| a.optional = true));
+    assert_eq!(encode_with_flag("a", |a| a.computed = true), expect(|a| a.computed = true));
+    assert_eq!(encode_with_flag("a", |a| a.sensitive = true), expect(|a| a.sensitive = true));
+    assert_eq!(encode_with_flag("a", |a| a.write_only = true), expect(|a| a.write_only = true));
+    assert_eq!(encode_with_flag("a", |a| a.deprecation = Some(String::new())), expect(|a| a.deprecated = true));
     let message = expect(|a| {
         a.deprecated = true;
         a.deprecation_message = "use b".to_owned();
     });
-    assert_eq!(flagged("a", |a| a.deprecation = Some("use b".to_owned())), message);
+    assert_eq!(encode_with_flag("a", |a| a.deprecation = Some("use b".to_owned())), message);
     let markdown = || Description { text: "*x*".to_owned(), kind: DescriptionKind::Markdown };
     let described = expect(|a| {
         a.description = "*x*".to_owned();
         a.set_description_kind(pb::StringKind::Markdown);
     });
-    assert_eq!(flagged("a", |a| a.description = markdown()), described);
+    assert_eq!(encode_with_flag("a", |a| a.description = markdown()), described);
     // Annotations are not for the wire.
     let annotations = Annotations { replaces: true, ..Annotations::default() };
-    assert_eq!(flagged("a", |a| a.annotations = Some(Arc::new(annotations))), plain);
+    assert_eq!(encode_with_flag("a", |a| a.annotations = Some(Arc::new(annotations))), plain);
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn encodes_function_signature() {
 }
 
 /// The fields of an encoded message by their numbers. Fields are varints or have a length before them; these do not repeat.
-fn fields(mut encoded: &[u8]) -> BTreeMap<u64, Vec<u8>> {
+fn parse_fields(mut encoded: &[u8]) -> BTreeMap<u64, Vec<u8>> {
     let mut fields = BTreeMap::new();
     while !encoded.is_empty() {
         let tag = prost::encoding::decode_varint(&mut encoded).unwrap();
@@ -133,7 +133,9 @@ fn fields(mut encoded: &[u8]) -> BTreeMap<u64, Vec<u8>> {
 }
 
 /// A schema in protocol 6 and in protocol 5.
-fn both(offered: ProviderSchema) -> (pb::get_provider_schema::Response, tfplugin5::get_provider_schema::Response) {
+fn encode_both_protocols(
+    offered: ProviderSchema,
+) -> (pb::get_provider_schema::Response, tfplugin5::get_provider_schema::Response) {
     let response = GetProviderSchemaResponse {
         schema: Arc::new(offered),
         server_capabilities: ServerCapabilities { plan_destroy: true, ..ServerCapabilities::default() },
@@ -143,13 +145,13 @@ fn both(offered: ProviderSchema) -> (pb::get_provider_schema::Response, tfplugin
 }
 
 /// The fields of one attribute in protocol 6 and in protocol 5.
-fn encoded(attribute: Attribute) -> [BTreeMap<u64, Vec<u8>>; 2] {
+fn encoded_fields(attribute: Attribute) -> [BTreeMap<u64, Vec<u8>>; 2] {
     let resource = Schema { version: 0, block: Block { attributes: vec![attribute], ..Block::default() } };
     let offered = ProviderSchema { resources: [("a_b".into(), resource)].into(), ..ProviderSchema::default() };
-    let (six, five) = both(offered);
+    let (six, five) = encode_both_protocols(offered);
     let six = &six.resource_schemas["a_b"].block.as_ref().unwrap().attributes[0];
     let five = &five.resource_schemas["a_b"].block.as_ref().unwrap().attributes[0];
-    [fields(&six.encode_to_vec()), fields(&five.encode_to_vec())]
+    [parse_fields(&six.encode_to_vec()), parse_fields(&five.encode_to_vec())]
 }
 
 #[test]
@@ -172,7 +174,7 @@ fn serializes_all_attribute_flags() {
     for (flag, expected) in flags {
         let mut attribute = Attribute::new("a", Type::list(Type::Number));
         flag(&mut attribute);
-        for (protocol, found) in encoded(attribute.clone()).into_iter().enumerate() {
+        for (protocol, found) in encoded_fields(attribute.clone()).into_iter().enumerate() {
             let always = [(1, "a"), (2, r#"["list","number"]"#)].into_iter();
             let expected = expected.iter().map(|(numbers, content)| (numbers[protocol], *content));
             let all = always.chain(expected).map(|(number, content)| (number, content.as_bytes().to_vec())).collect();
@@ -184,11 +186,11 @@ fn serializes_all_attribute_flags() {
 #[test]
 fn serializes_nested_attributes() {
     let inner = Attribute { required: true, sensitive: true, ..Attribute::new("x", Type::String) };
-    let [six, _] = encoded(Attribute::nested("a", Nesting::Set, vec![inner]));
+    let [six, _] = encoded_fields(Attribute::nested("a", Nesting::Set, vec![inner]));
     assert_eq!(six.keys().copied().collect::<Vec<_>>(), [1, 10], "no type, but a nested one");
-    let object = fields(&six[&10]);
+    let object = parse_fields(&six[&10]);
     assert_eq!(object[&3], [3], "nesting: a set");
-    let inner = fields(&object[&1]);
+    let inner = parse_fields(&object[&1]);
     assert_eq!(
         (&*inner[&1], &*inner[&2], &*inner[&4], &*inner[&7]),
         (&b"x"[..], &b"\"string\""[..], &[1][..], &[1][..])
@@ -196,7 +198,7 @@ fn serializes_nested_attributes() {
 }
 
 /// Enough components of every kind that one out of order is noticed.
-fn many() -> ProviderSchema {
+fn large_schema() -> ProviderSchema {
     let block = |name: &str| {
         let attributes =
             ["b", "a", "c"].map(|attribute| Attribute { optional: true, ..Attribute::new(attribute, Type::String) });
@@ -234,8 +236,8 @@ fn many() -> ProviderSchema {
 
 #[test]
 fn encoding_is_deterministic() {
-    let (six, five) = both(many());
-    let (again_six, again_five) = both(many());
+    let (six, five) = encode_both_protocols(large_schema());
+    let (again_six, again_five) = encode_both_protocols(large_schema());
     assert_eq!(six.encode_to_vec(), again_six.encode_to_vec());
     assert_eq!(five.encode_to_vec(), again_five.encode_to_vec());
     // Re-encoding preserves the message's order.
@@ -266,7 +268,10 @@ fn round_trips_element_types() {
     let ty = Type::list(Type::map(Type::set(Type::Number)));
     let attribute = Attribute { optional: true, ..Attribute::new("a", ty.clone()) };
     let resource = Schema { version: 0, block: Block { attributes: vec![attribute], ..Block::default() } };
-    let (six, _) = both(ProviderSchema { resources: [("a_b".into(), resource)].into(), ..ProviderSchema::default() });
+    let (six, _) = encode_both_protocols(ProviderSchema {
+        resources: [("a_b".into(), resource)].into(),
+        ..ProviderSchema::default()
+    });
     let received = pb::get_provider_schema::Response::decode(&*six.encode_to_vec()).unwrap();
     let received = host::provider_schema(received, BTreeMap::new());
     assert_eq!(received.diagnostics, Diagnostics::new());

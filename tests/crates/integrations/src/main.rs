@@ -53,10 +53,10 @@ const TEN_MINUTES: Duration = Duration::from_secs(600);
 
 /// Calls that have not been answered, and the most of them that there have been.
 static IN_FLIGHT: AtomicUsize = AtomicUsize::new(0);
-static MOST: AtomicUsize = AtomicUsize::new(0);
+static MAX_IN_FLIGHT: AtomicUsize = AtomicUsize::new(0);
 
 /// Lines are written whole, whoever writes them.
-static OUTPUT: Mutex<()> = Mutex::new(());
+static OUTPUT_LOCK: Mutex<()> = Mutex::new(());
 
 fn main() {
     let argument = std::env::args().nth(1).unwrap_or_else(|| "{}".into());
@@ -79,11 +79,11 @@ fn main() {
         let line = line.unwrap();
         let message: Json = serde_json::from_str(&line).unwrap_or_default();
         let method = message["method"].as_str().unwrap_or_default().to_owned();
-        let times = record.as_ref().map_or(0, |record| times_before(record, &method));
+        let times = record.as_ref().map_or(0, |record| previous_call_count(record, &method));
         note(&line);
-        let step = step(&behaviour["on"], &method, times);
+        let step = select_step(&behaviour["on"], &method, times);
         stays |= step["stay"] == true;
-        act(message, &step);
+        run_step(message, &step);
     }
     if stays {
         thread::sleep(TEN_MINUTES);
@@ -91,13 +91,13 @@ fn main() {
 }
 
 /// How often the method has been called before, by this process and those before it.
-fn times_before(record: &PathBuf, method: &str) -> usize {
+fn previous_call_count(record: &PathBuf, method: &str) -> usize {
     let text = std::fs::read_to_string(record).unwrap_or_default();
     let marker = format!("\"method\":\"{method}\"");
     text.lines().filter(|line| line.contains(&marker)).count()
 }
 
-fn step(on: &Json, method: &str, times: usize) -> Json {
+fn select_step(on: &Json, method: &str, times: usize) -> Json {
     let behaviour = on.get(method).or_else(|| on.get("*")).cloned().unwrap_or_default();
     match behaviour {
         Json::Array(steps) => steps.get(times).or(steps.last()).cloned().unwrap_or_default(),
@@ -105,13 +105,13 @@ fn step(on: &Json, method: &str, times: usize) -> Json {
     }
 }
 
-fn act(message: Json, step: &Json) {
+fn run_step(message: Json, step: &Json) {
     let number = |name: &str| step[name].as_u64();
     if let Some(text) = step["stderr"].as_str() {
         eprintln!("{text}");
     }
     if let Some(params) = step.get("log") {
-        write(&json!({"jsonrpc": "2.0", "method": "log", "params": params}).to_string());
+        write_line(&json!({"jsonrpc": "2.0", "method": "log", "params": params}).to_string());
     }
     if step["fork"] == true {
         // It is there to be left behind.
@@ -121,10 +121,10 @@ fn act(message: Json, step: &Json) {
     if let Some(flood) = step.get("flood") {
         let (line, times) = (flood["line"].as_str().unwrap_or("x"), flood["times"].as_u64().unwrap_or(1));
         let to_stderr = flood["stream"] == "stderr";
-        (0..times).for_each(|_| if to_stderr { eprintln!("{line}") } else { write(line) });
+        (0..times).for_each(|_| if to_stderr { eprintln!("{line}") } else { write_line(line) });
     }
     if let Some(bytes) = number("oversize") {
-        write(&"x".repeat(usize::try_from(bytes).unwrap()));
+        write_line(&"x".repeat(usize::try_from(bytes).unwrap()));
     }
     if let Some(code) = number("die") {
         exit(i32::try_from(code).unwrap());
@@ -138,30 +138,30 @@ fn act(message: Json, step: &Json) {
     while step["held"] == true && !std::path::Path::new("release").exists() {
         thread::sleep(Duration::from_millis(5));
     }
-    MOST.fetch_max(IN_FLIGHT.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
+    MAX_IN_FLIGHT.fetch_max(IN_FLIGHT.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
     match number("delay") {
         Some(milliseconds) => {
             let step = step.clone();
             thread::spawn(move || {
                 thread::sleep(Duration::from_millis(milliseconds));
-                answer(&message, &step);
+                respond(&message, &step);
             });
         }
-        None => answer(&message, step),
+        None => respond(&message, step),
     }
 }
 
-fn answer(message: &Json, step: &Json) {
-    let most = MOST.load(Ordering::SeqCst);
+fn respond(message: &Json, step: &Json) {
+    let most = MAX_IN_FLIGHT.load(Ordering::SeqCst);
     IN_FLIGHT.fetch_sub(1, Ordering::SeqCst);
     let method = message["method"].as_str().unwrap_or_default();
     if let Some(line) = step["line"].as_str() {
-        write(&line.replace("$id", &message["id"].to_string()));
+        write_line(&line.replace("$id", &message["id"].to_string()));
         return;
     }
     let id = step.get("id").unwrap_or(&message["id"]);
     if let Some(error) = step.get("error") {
-        write(&json!({"jsonrpc": "2.0", "id": id, "error": error}).to_string());
+        write_line(&json!({"jsonrpc": "2.0", "id": id, "error": error}).to_string());
         return;
     }
     let result = step.get("result").cloned().unwrap_or_else(|| match method {
@@ -177,14 +177,14 @@ fn answer(message: &Json, step: &Json) {
         }
         _ => json!({"status": "pass", "metadata": {"in_flight": most}}),
     });
-    write(&json!({"jsonrpc": "2.0", "id": id, "result": result}).to_string());
+    write_line(&json!({"jsonrpc": "2.0", "id": id, "result": result}).to_string());
     if method == "shutdown" && step["stay"] != true {
         exit(0);
     }
 }
 
-fn write(line: &str) {
-    let _whole = OUTPUT.lock().unwrap();
+fn write_line(line: &str) {
+    let _whole = OUTPUT_LOCK.lock().unwrap();
     let mut output = std::io::stdout().lock();
     // Whoever reads may be gone; then this ends soon, too.
     let _ = output.write_all(format!("{line}\n").as_bytes()).and_then(|()| output.flush());

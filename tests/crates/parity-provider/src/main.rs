@@ -15,9 +15,9 @@ use denobridge_plugin::{Plugin, serve};
 /// A resource without a server. It sets each unknown value to a constant.
 struct Echo<M>(PhantomData<fn() -> M>);
 
-fn complete(value: &Value) -> Value {
+fn fill_unknowns(value: &Value) -> Value {
     match value.ty() {
-        _ if value.is_known() => with_elements(value, value.children().map(complete).collect()),
+        _ if value.is_known() => with_elements(value, value.children().map(fill_unknowns).collect()),
         Type::Object(object) => {
             Value::object(object.attributes.keys().map(|name| (name.clone(), Value::string("set"))))
         }
@@ -30,7 +30,7 @@ impl<M: Model> Resource for Echo<M> {
     type Model = M;
 
     async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<M> {
-        Ok(M::from_value(&complete(&request.plan.to_value()))?)
+        Ok(M::from_value(&fill_unknowns(&request.plan.to_value()))?)
     }
 
     async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<M>, Failure> {
@@ -48,7 +48,7 @@ impl<M: Model> Resource for Echo<M> {
 
 /// Values that `serde_json` would round.
 #[derive(Model)]
-struct Exact {
+struct ExactNumbers {
     #[tf(default = ["123456789012345678901234567890", "0.1000000000000000000000000000001"])]
     numbers: Vec<Number>,
     anything: Value,
@@ -71,7 +71,7 @@ fn fail_on_request(mode: &str) -> Result<(), String> {
 }
 
 /// A resource without an update. Its creation fails partway while the file exists.
-struct Fixed;
+struct ImmutableResource;
 
 #[derive(Model)]
 struct Blocker {
@@ -80,7 +80,7 @@ struct Blocker {
 }
 
 #[resource]
-impl Resource for Fixed {
+impl Resource for ImmutableResource {
     type Model = Blocker;
 
     async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Blocker> {
@@ -100,7 +100,7 @@ impl Resource for Fixed {
 }
 
 /// A resource whose creation always stops partway. An update finishes it and writes the file.
-struct Slow;
+struct SlowResource;
 
 #[derive(Model)]
 struct Progress {
@@ -113,7 +113,7 @@ struct Progress {
 }
 
 #[resource]
-impl Resource for Slow {
+impl Resource for SlowResource {
     type Model = Progress;
 
     async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Progress> {
@@ -135,7 +135,7 @@ impl Resource for Slow {
 }
 
 /// A file. An update to the text `fail` reports an error after it has written that text.
-struct Files;
+struct FileResource;
 
 #[derive(Model)]
 struct File {
@@ -146,7 +146,7 @@ struct File {
 }
 
 #[resource]
-impl Resource for Files {
+impl Resource for FileResource {
     type Model = File;
 
     async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<File> {
@@ -185,11 +185,11 @@ fn reprint(text: &str) -> Result<String, FunctionFailure> {
 
 fn main() -> ExitCode {
     serve(Plugin::new("example.com/test/parity", "1.0.0"), || {
-        let provider = ProviderBuilder::new("parity").add_resource("parity_exact", Echo::<Exact>(PhantomData));
+        let provider = ProviderBuilder::new("parity").add_resource("parity_exact", Echo::<ExactNumbers>(PhantomData));
         nestings::add(provider)
-            .add_resource("parity_fixed", Fixed)
-            .add_resource("parity_slow", Slow)
-            .add_resource("parity_file", Files)
+            .add_resource("parity_fixed", ImmutableResource)
+            .add_resource("parity_slow", SlowResource)
+            .add_resource("parity_file", FileResource)
             .add_function::<reprint>()
     })
 }

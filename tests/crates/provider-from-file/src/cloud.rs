@@ -29,7 +29,7 @@ impl Cloud {
     }
 
     /// Whether objects are stored.
-    pub fn keeps(&self) -> bool {
+    pub fn is_persistent(&self) -> bool {
         self.folder.is_some()
     }
 
@@ -37,8 +37,8 @@ impl Cloud {
     ///
     /// # Errors
     /// Its file cannot be read.
-    pub fn object(&self, type_name: &str, key: &str) -> Result<Option<Json>> {
-        let Some(file) = self.file(type_name, key) else { return Ok(None) };
+    pub fn load(&self, type_name: &str, key: &str) -> Result<Option<Json>> {
+        let Some(file) = self.object_path(type_name, key) else { return Ok(None) };
         match fs::read(&file) {
             Ok(bytes) => serde_json::from_slice(&bytes).map(Some).with_context(|| file.display().to_string()),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
@@ -50,8 +50,8 @@ impl Cloud {
     ///
     /// # Errors
     /// Its file cannot be written.
-    pub fn keep(&self, type_name: &str, key: &str, object: &Json) -> Result<()> {
-        let Some(file) = self.file(type_name, key) else { return Ok(()) };
+    pub fn store(&self, type_name: &str, key: &str, object: &Json) -> Result<()> {
+        let Some(file) = self.object_path(type_name, key) else { return Ok(()) };
         if let Some(folder) = file.parent() {
             fs::create_dir_all(folder)?;
         }
@@ -60,13 +60,13 @@ impl Cloud {
 
     /// Removes an object, if it is there.
     pub fn remove(&self, type_name: &str, key: &str) {
-        if let Some(file) = self.file(type_name, key) {
+        if let Some(file) = self.object_path(type_name, key) {
             let _ = fs::remove_file(file);
         }
     }
 
     /// The next number of a counter, from 1.
-    pub fn count(&self, name: &str) -> usize {
+    pub fn next_count(&self, name: &str) -> usize {
         let mut counters = self.counters.lock();
         let Some(folder) = &self.folder else {
             let counter = counters.entry(name.to_owned()).or_default();
@@ -81,7 +81,7 @@ impl Cloud {
     }
 
     /// The number of this call of an operation, from 1.
-    pub fn call(&self, operation: &str) -> usize {
+    pub fn next_call_number(&self, operation: &str) -> usize {
         let mut calls = self.calls.lock();
         let call = calls.entry(operation.to_owned()).or_default();
         *call += 1;
@@ -89,7 +89,7 @@ impl Cloud {
     }
 
     /// Whether a condition is met in that call for that object.
-    pub fn meets(&self, condition: &Condition, call: usize, object: &Value) -> bool {
+    pub fn matches(&self, condition: &Condition, call: usize, object: &Value) -> bool {
         let there = |name: &String| self.folder.as_ref().is_some_and(|folder| folder.join(name).exists());
         let equal = |(name, wanted): (&String, &Json)| {
             let Some(value) = object.attribute(name) else { return false };
@@ -101,7 +101,7 @@ impl Cloud {
             && condition.attributes.iter().all(equal)
     }
 
-    fn file(&self, type_name: &str, key: &str) -> Option<PathBuf> {
+    fn object_path(&self, type_name: &str, key: &str) -> Option<PathBuf> {
         let name = utf8_percent_encode(key, NON_ALPHANUMERIC).to_string().replace("%2D", "-").replace("%5F", "_");
         Some(self.folder.as_ref()?.join(type_name).join(format!("{name}.json")))
     }

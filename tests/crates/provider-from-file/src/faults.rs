@@ -14,7 +14,7 @@ use crate::cloud::Cloud;
 use crate::format::{Fault, FaultSpec};
 
 /// A layer that injects the configured faults.
-pub struct Faulty {
+pub struct FaultLayer {
     /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
     /// The configured faults.
@@ -31,11 +31,11 @@ pub struct Faults {
 
 impl Faults {
     /// The fault for this call, among those that `which` accepts.
-    fn of(&self, procedure: &str, operation: &str, which: impl Fn(&Fault) -> bool) -> Option<&Fault> {
-        let call = self.cloud.call(&format!("{operation} {procedure}"));
+    fn find(&self, procedure: &str, operation: &str, which: impl Fn(&Fault) -> bool) -> Option<&Fault> {
+        let call = self.cloud.next_call_number(&format!("{operation} {procedure}"));
         let nothing = Value::null(Type::Dynamic);
         let found = |spec: &&FaultSpec| {
-            spec.procedure == procedure && which(&spec.then) && self.cloud.meets(&spec.when, call, &nothing)
+            spec.procedure == procedure && which(&spec.then) && self.cloud.matches(&spec.when, call, &nothing)
         };
         self.specs.iter().find(found).map(|spec| &spec.then)
     }
@@ -51,7 +51,7 @@ impl Faults {
             "Stop" => "StopProvider",
             procedure => procedure,
         };
-        match self.of(procedure, "status", |fault| matches!(fault, Fault::Status { .. }))? {
+        match self.find(procedure, "status", |fault| matches!(fault, Fault::Status { .. }))? {
             Fault::Status { code, message } => Some(WireStatus { code: *code, message: message.clone() }),
             _ => None,
         }
@@ -66,7 +66,7 @@ pub fn panic(text: &str) -> ! {
     std::process::exit(2)
 }
 
-impl Around for Faulty {
+impl Around for FaultLayer {
     fn inner(&self) -> &dyn Provider {
         &*self.inner
     }
@@ -78,7 +78,7 @@ impl Around for Faulty {
         answer: impl Future<Output = Result<T, CallError>> + Send,
     ) -> Result<T, CallError> {
         let happens = |fault: &Fault| !matches!(fault, Fault::Status { .. } | Fault::Empty);
-        match self.faults.of(procedure, "fault", happens) {
+        match self.faults.find(procedure, "fault", happens) {
             Some(Fault::Panic(text)) => panic(text),
             Some(Fault::Exit(code)) => std::process::exit(*code),
             Some(Fault::Hang) => std::future::pending().await,
@@ -91,23 +91,23 @@ impl Around for Faulty {
 }
 
 /// A layer that returns empty responses where configured.
-pub struct Empty {
+pub struct EmptyResponseLayer {
     /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
     /// The configured faults.
     pub faults: Arc<Faults>,
 }
 
-macro_rules! empty_answers {
+macro_rules! empty_responses {
     ($($method:ident $name:literal ($request:ident) -> $response:ident;)*) => {
         #[async_trait]
-        impl Layer for Empty {
+        impl Layer for EmptyResponseLayer {
             fn inner(&self) -> &dyn Provider {
                 &*self.inner
             }
             $(
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
-                    match self.faults.of($name, "empty", |fault| matches!(fault, Fault::Empty)) {
+                    match self.faults.find($name, "empty", |fault| matches!(fault, Fault::Empty)) {
                         Some(_) => Ok($response::default()),
                         None => self.inner.$method(call, request).await,
                     }
@@ -117,7 +117,7 @@ macro_rules! empty_answers {
     };
 }
 
-empty_answers! {
+empty_responses! {
     upgrade_resource_state "UpgradeResourceState" (UpgradeResourceStateRequest) -> UpgradeResourceStateResponse;
     read_resource "ReadResource" (ReadResourceRequest) -> ReadResourceResponse;
     plan_resource_change "PlanResourceChange" (PlanResourceChangeRequest) -> PlanResourceChangeResponse;

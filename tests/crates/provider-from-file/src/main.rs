@@ -9,9 +9,9 @@
 //! - `FROM_FILE_REQUESTS`: the file that gets a line of JSON for every request.
 
 mod cloud;
+mod components;
 mod faults;
 mod format;
-mod others;
 mod record;
 mod replies;
 mod resource;
@@ -36,9 +36,9 @@ use denobridge_terraform::{Protocol, ServeOptions, refuse_direct_start, serve, s
 use parking_lot::Mutex;
 
 use cloud::Cloud;
-use faults::{Empty, Faults, Faulty};
+use faults::{EmptyResponseLayer, FaultLayer, Faults};
 use format::{ProviderFile, Reply};
-use record::Recorded;
+use record::RecordingLayer;
 
 #[tokio::main]
 async fn main() -> ExitCode {
@@ -72,15 +72,15 @@ async fn run(program: &Path, called: &str) -> Result<()> {
     let faults = Arc::new(Faults { specs: file.faults.clone(), cloud: Arc::clone(&cloud) });
     let crash_on_absent_values = file.crash_on_absent_values;
     let provider = provider(name, file, cloud).with_context(|| path.display().to_string())?;
-    let schema = schema_of(&provider).await?;
+    let schema = fetch_schema(&provider).await?;
     let inner: Arc<dyn Provider> = Arc::new(provider);
-    let inner = Arc::new(Layered(Empty { inner, faults: Arc::clone(&faults) }));
-    let inner = Arc::new(Surrounded(Faulty { inner, faults: Arc::clone(&faults) }));
+    let inner = Arc::new(Layered(EmptyResponseLayer { inner, faults: Arc::clone(&faults) }));
+    let inner = Arc::new(Surrounded(FaultLayer { inner, faults: Arc::clone(&faults) }));
     let requests = match env::var_os("FROM_FILE_REQUESTS") {
         Some(path) => Some(Mutex::new(OpenOptions::new().create(true).append(true).open(path)?)),
         None => None,
     };
-    let recorded = Layered(Recorded { inner, schema, file: requests, crash_on_absent_values });
+    let recorded = Layered(RecordingLayer { inner, schema, file: requests, crash_on_absent_values });
     let options = ServeOptions::new(format!("example.com/reports/{name}")).with_protocols([protocol]);
     let options = options.with_statuses(Arc::new(move |procedure: &str| faults.status(procedure)));
     Ok(serve(Arc::new(recorded), options).await?)
@@ -99,7 +99,7 @@ fn parse(text: &str) -> Result<ProviderFile> {
 fn provider(name: &str, file: ProviderFile, cloud: Arc<Cloud>) -> Result<impl Provider + use<>> {
     let config = schema::schema(0, &file.config).context("config")?;
     let mut builder = ProviderBuilder::new(name).config_schema(config);
-    builder = checking(builder, file.validate, file.configure, &cloud);
+    builder = add_provider_handlers(builder, file.validate, file.configure, &cloud);
     for (type_name, spec) in file.resources {
         let spec = Arc::new(spec);
         for copy in 1..=spec.copies + 1 {
@@ -109,40 +109,42 @@ fn provider(name: &str, file: ProviderFile, cloud: Arc<Cloud>) -> Result<impl Pr
         }
     }
     for (type_name, spec) in file.data_sources {
-        let source = others::DataSource::new(spec, Arc::clone(&cloud)).with_context(|| type_name.clone())?;
+        let source = components::DataSource::new(spec, Arc::clone(&cloud)).with_context(|| type_name.clone())?;
         builder = builder.data_source(type_name, Box::new(source));
     }
     for (type_name, spec) in file.ephemeral_resources {
-        let ephemeral = others::EphemeralResource::new(spec, Arc::clone(&cloud)).with_context(|| type_name.clone())?;
+        let ephemeral =
+            components::EphemeralResource::new(spec, Arc::clone(&cloud)).with_context(|| type_name.clone())?;
         builder = builder.ephemeral_resource(type_name, Box::new(ephemeral));
     }
     for (name, spec) in file.functions {
-        let function = others::function(&name, spec, Arc::clone(&cloud)).with_context(|| name.clone())?;
+        let function = components::function(&name, spec, Arc::clone(&cloud)).with_context(|| name.clone())?;
         builder = builder.function(name, function);
     }
     Ok(builder.build()?)
 }
 
-fn checking(
+fn add_provider_handlers(
     builder: ProviderBuilder,
     validate: Vec<Reply>,
     configure: Vec<Reply>,
     cloud: &Arc<Cloud>,
 ) -> ProviderBuilder {
     let validated = Arc::clone(cloud);
-    let builder = builder
-        .validate(move |config| replies::said(replies::chosen(&validated, "validate the provider", &validate, config)));
+    let builder = builder.validate(move |config| {
+        replies::reply_diagnostics(replies::select_reply(&validated, "validate the provider", &validate, config))
+    });
     let (configured, configure) = (Arc::clone(cloud), Arc::new(configure));
     builder.configure(move |context: ConfigureContext| {
         let (cloud, configure) = (Arc::clone(&configured), Arc::clone(&configure));
         async move {
-            let reply = replies::given(&cloud, "configure the provider", &configure, &context.config).await;
-            Configured { data: None, diagnostics: replies::said(reply) }
+            let reply = replies::await_reply(&cloud, "configure the provider", &configure, &context.config).await;
+            Configured { data: None, diagnostics: replies::reply_diagnostics(reply) }
         }
     })
 }
 
-async fn schema_of(provider: &impl Provider) -> Result<Arc<ProviderSchema>> {
+async fn fetch_schema(provider: &impl Provider) -> Result<Arc<ProviderSchema>> {
     let answer = provider.get_provider_schema(&denobridge_core::Call::new(), Default::default()).await?;
     Ok(answer.schema)
 }

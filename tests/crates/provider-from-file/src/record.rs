@@ -17,10 +17,10 @@ use parking_lot::Mutex;
 use serde_json::{Map, Value as Json, json};
 
 /// The maximum length of a string that is logged in full, in bytes.
-const LONGEST_TEXT: usize = 1000;
+const MAX_STRING_BYTES: usize = 1000;
 
 /// The layer.
-pub struct Recorded {
+pub struct RecordingLayer {
     /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
     /// The schema for decoding values.
@@ -34,7 +34,7 @@ pub struct Recorded {
 /// A log entry under construction.
 struct Entry(Map<String, Json>);
 
-impl Recorded {
+impl RecordingLayer {
     fn entry(&self, procedure: &str) -> Entry {
         Entry(Map::from_iter([("procedure".to_owned(), json!(procedure))]))
     }
@@ -58,34 +58,34 @@ impl Entry {
         self
     }
 
-    fn of(self, type_name: &str) -> Self {
+    fn with_type(self, type_name: &str) -> Self {
         self.with("type", json!(type_name))
     }
 
-    fn value(self, name: &str, value: &DynamicValue, schema: Option<&Schema>) -> Self {
+    fn with_value(self, name: &str, value: &DynamicValue, schema: Option<&Schema>) -> Self {
         let ty = schema.map_or(Type::Dynamic, Schema::implied_type);
-        self.with(name, decoded(value, &ty))
+        self.with(name, decode_to_json(value, &ty))
     }
 
-    fn private(self, private: &Bytes) -> Self {
+    fn with_private(self, private: &Bytes) -> Self {
         let text = String::from_utf8_lossy(private);
         self.with("private", serde_json::from_slice(private).unwrap_or_else(|_| json!(text)))
     }
 
-    fn raw(self, name: &str, state: &RawState) -> Self {
+    fn with_raw_state(self, name: &str, state: &RawState) -> Self {
         let json = serde_json::from_slice(&state.json).unwrap_or_else(|_| json!({"$": "unreadable"}));
         let entry = self.with(name, json);
         if state.flatmap.is_empty() { entry } else { entry.with("flatmap", json!(state.flatmap)) }
     }
 
-    fn identity(self, name: &str, identity: Option<&DynamicValue>, ty: Option<Type>) -> Self {
+    fn with_identity(self, name: &str, identity: Option<&DynamicValue>, ty: Option<Type>) -> Self {
         match identity {
-            Some(identity) => self.with(name, decoded(identity, &ty.unwrap_or(Type::Dynamic))),
+            Some(identity) => self.with(name, decode_to_json(identity, &ty.unwrap_or(Type::Dynamic))),
             None => self,
         }
     }
 
-    fn capabilities(self, capabilities: ClientCapabilities) -> Self {
+    fn with_capabilities(self, capabilities: ClientCapabilities) -> Self {
         let allowed = [
             (capabilities.write_only_attributes_allowed, "write_only_attributes"),
             (capabilities.deferral_allowed, "deferral"),
@@ -95,42 +95,42 @@ impl Entry {
     }
 }
 
-fn decoded(value: &DynamicValue, ty: &Type) -> Json {
+fn decode_to_json(value: &DynamicValue, ty: &Type) -> Json {
     if matches!(value, DynamicValue::Absent) {
         return json!({"$": "absent"});
     }
     match value.decode(ty) {
-        Ok(value) => shown(&value, ty),
+        Ok(value) => value_to_json(&value, ty),
         Err(error) => json!({"$": format!("unreadable: {error}")}),
     }
 }
 
-fn shown(value: &Value, ty: &Type) -> Json {
+fn value_to_json(value: &Value, ty: &Type) -> Json {
     if *ty == Type::Dynamic && value.ty() != Type::Dynamic {
         let ty = value.ty();
         let text: Json = serde_json::from_slice(&type_json::encode(&ty)).unwrap_or(Json::Null);
-        return json!({"$type": text, "value": shown(value, &ty)});
+        return json!({"$type": text, "value": value_to_json(value, &ty)});
     }
     match (value.kind(), ty) {
         (ValueKind::Null(_), _) => Json::Null,
         (ValueKind::Unknown(..), _) => json!({"$": "unknown"}),
         (ValueKind::Bool(value), _) => json!(value),
-        (ValueKind::String(text), _) if text.len() > LONGEST_TEXT => json!(format!("({} bytes)", text.len())),
+        (ValueKind::String(text), _) if text.len() > MAX_STRING_BYTES => json!(format!("({} bytes)", text.len())),
         (ValueKind::String(text), _) => json!(&**text),
         (ValueKind::Number(number), _) => serde_json::from_str(&number.to_string()).unwrap_or(Json::Null),
         (ValueKind::List(_, items) | ValueKind::Set(_, items), Type::List(ty) | Type::Set(ty)) => {
-            items.iter().map(|item| shown(item, ty)).collect()
+            items.iter().map(|item| value_to_json(item, ty)).collect()
         }
         (ValueKind::Tuple(items), Type::Tuple(types)) => {
-            items.iter().zip(types.iter()).map(|(item, ty)| shown(item, ty)).collect()
+            items.iter().zip(types.iter()).map(|(item, ty)| value_to_json(item, ty)).collect()
         }
         (ValueKind::Map(_, entries), Type::Map(ty)) => {
-            Json::Object(entries.iter().map(|(key, item)| (key.to_string(), shown(item, ty))).collect())
+            Json::Object(entries.iter().map(|(key, item)| (key.to_string(), value_to_json(item, ty))).collect())
         }
         (ValueKind::Object(entries), Type::Object(object)) => {
             let one = |(name, item): (&Arc<str>, &Value)| {
                 let ty = object.attributes.get(name).unwrap_or(&Type::Dynamic);
-                (name.to_string(), shown(item, ty))
+                (name.to_string(), value_to_json(item, ty))
             };
             Json::Object(entries.iter().map(one).collect())
         }
@@ -139,7 +139,7 @@ fn shown(value: &Value, ty: &Type) -> Json {
 }
 
 #[async_trait]
-impl Layer for Recorded {
+impl Layer for RecordingLayer {
     fn inner(&self) -> &dyn Provider {
         &*self.inner
     }
@@ -150,7 +150,7 @@ impl Layer for Recorded {
         request: ValidateProviderConfigRequest,
     ) -> Result<ValidateProviderConfigResponse, CallError> {
         let entry = self.entry("ValidateProviderConfig");
-        self.write(entry.value("config", &request.config, Some(&self.schema.provider)));
+        self.write(entry.with_value("config", &request.config, Some(&self.schema.provider)));
         self.inner.validate_provider_config(call, request).await
     }
 
@@ -159,9 +159,9 @@ impl Layer for Recorded {
         call: &Call,
         request: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
-        let entry = self.entry("ConfigureProvider").value("config", &request.config, Some(&self.schema.provider));
+        let entry = self.entry("ConfigureProvider").with_value("config", &request.config, Some(&self.schema.provider));
         let entry = entry.with("terraform_version", json!(request.terraform_version));
-        self.write(entry.capabilities(request.client_capabilities));
+        self.write(entry.with_capabilities(request.client_capabilities));
         self.inner.configure_provider(call, request).await
     }
 
@@ -180,8 +180,8 @@ impl Layer for Recorded {
         request: ValidateResourceConfigRequest,
     ) -> Result<ValidateResourceConfigResponse, CallError> {
         let schema = self.schema.resources.get(&request.type_name);
-        let entry = self.entry("ValidateResourceConfig").of(&request.type_name);
-        self.write(entry.value("config", &request.config, schema).capabilities(request.client_capabilities));
+        let entry = self.entry("ValidateResourceConfig").with_type(&request.type_name);
+        self.write(entry.with_value("config", &request.config, schema).with_capabilities(request.client_capabilities));
         self.inner.validate_resource_config(call, request).await
     }
 
@@ -190,8 +190,8 @@ impl Layer for Recorded {
         call: &Call,
         request: UpgradeResourceStateRequest,
     ) -> Result<UpgradeResourceStateResponse, CallError> {
-        let entry = self.entry("UpgradeResourceState").of(&request.type_name);
-        self.write(entry.with("version", json!(request.version)).raw("stored", &request.raw_state));
+        let entry = self.entry("UpgradeResourceState").with_type(&request.type_name);
+        self.write(entry.with("version", json!(request.version)).with_raw_state("stored", &request.raw_state));
         self.inner.upgrade_resource_state(call, request).await
     }
 
@@ -200,8 +200,8 @@ impl Layer for Recorded {
         call: &Call,
         request: UpgradeResourceIdentityRequest,
     ) -> Result<UpgradeResourceIdentityResponse, CallError> {
-        let entry = self.entry("UpgradeResourceIdentity").of(&request.type_name);
-        self.write(entry.with("version", json!(request.version)).raw("stored", &request.raw_identity));
+        let entry = self.entry("UpgradeResourceIdentity").with_type(&request.type_name);
+        self.write(entry.with("version", json!(request.version)).with_raw_state("stored", &request.raw_identity));
         self.inner.upgrade_resource_identity(call, request).await
     }
 
@@ -211,9 +211,14 @@ impl Layer for Recorded {
         request: ReadResourceRequest,
     ) -> Result<ReadResourceResponse, CallError> {
         let schema = self.schema.resources.get(&request.type_name);
-        let entry = self.entry("ReadResource").of(&request.type_name).value("state", &request.current_state, schema);
-        let entry = entry.identity("identity", request.current_identity.as_ref(), self.identity(&request.type_name));
-        self.write(entry.private(&request.private).capabilities(request.client_capabilities));
+        let entry = self.entry("ReadResource").with_type(&request.type_name).with_value(
+            "state",
+            &request.current_state,
+            schema,
+        );
+        let entry =
+            entry.with_identity("identity", request.current_identity.as_ref(), self.identity_type(&request.type_name));
+        self.write(entry.with_private(&request.private).with_capabilities(request.client_capabilities));
         self.inner.read_resource(call, request).await
     }
 
@@ -223,11 +228,16 @@ impl Layer for Recorded {
         request: PlanResourceChangeRequest,
     ) -> Result<PlanResourceChangeResponse, CallError> {
         let schema = self.schema.resources.get(&request.type_name);
-        let entry = self.entry("PlanResourceChange").of(&request.type_name).value("config", &request.config, schema);
-        let entry = entry.value("prior", &request.prior_state, schema);
-        let entry = entry.value("proposed", &request.proposed_new_state, schema);
-        let entry = entry.identity("identity", request.prior_identity.as_ref(), self.identity(&request.type_name));
-        self.write(entry.private(&request.prior_private).capabilities(request.client_capabilities));
+        let entry = self.entry("PlanResourceChange").with_type(&request.type_name).with_value(
+            "config",
+            &request.config,
+            schema,
+        );
+        let entry = entry.with_value("prior", &request.prior_state, schema);
+        let entry = entry.with_value("proposed", &request.proposed_new_state, schema);
+        let entry =
+            entry.with_identity("identity", request.prior_identity.as_ref(), self.identity_type(&request.type_name));
+        self.write(entry.with_private(&request.prior_private).with_capabilities(request.client_capabilities));
         self.inner.plan_resource_change(call, request).await
     }
 
@@ -237,11 +247,16 @@ impl Layer for Recorded {
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
         let schema = self.schema.resources.get(&request.type_name);
-        let entry = self.entry("ApplyResourceChange").of(&request.type_name).value("config", &request.config, schema);
-        let entry = entry.value("prior", &request.prior_state, schema);
-        let entry = entry.value("planned", &request.planned_state, schema);
-        let entry = entry.identity("identity", request.planned_identity.as_ref(), self.identity(&request.type_name));
-        self.write(entry.private(&request.planned_private));
+        let entry = self.entry("ApplyResourceChange").with_type(&request.type_name).with_value(
+            "config",
+            &request.config,
+            schema,
+        );
+        let entry = entry.with_value("prior", &request.prior_state, schema);
+        let entry = entry.with_value("planned", &request.planned_state, schema);
+        let entry =
+            entry.with_identity("identity", request.planned_identity.as_ref(), self.identity_type(&request.type_name));
+        self.write(entry.with_private(&request.planned_private));
         self.inner.apply_resource_change(call, request).await
     }
 
@@ -250,9 +265,9 @@ impl Layer for Recorded {
         call: &Call,
         request: ImportResourceStateRequest,
     ) -> Result<ImportResourceStateResponse, CallError> {
-        let entry = self.entry("ImportResourceState").of(&request.type_name).with("id", json!(request.id));
-        let entry = entry.identity("identity", request.identity.as_ref(), self.identity(&request.type_name));
-        self.write(entry.capabilities(request.client_capabilities));
+        let entry = self.entry("ImportResourceState").with_type(&request.type_name).with("id", json!(request.id));
+        let entry = entry.with_identity("identity", request.identity.as_ref(), self.identity_type(&request.type_name));
+        self.write(entry.with_capabilities(request.client_capabilities));
         self.inner.import_resource_state(call, request).await
     }
 
@@ -262,8 +277,8 @@ impl Layer for Recorded {
         request: ValidateDataResourceConfigRequest,
     ) -> Result<ValidateDataResourceConfigResponse, CallError> {
         let schema = self.schema.data_sources.get(&request.type_name);
-        let entry = self.entry("ValidateDataResourceConfig").of(&request.type_name);
-        self.write(entry.value("config", &request.config, schema));
+        let entry = self.entry("ValidateDataResourceConfig").with_type(&request.type_name);
+        self.write(entry.with_value("config", &request.config, schema));
         self.inner.validate_data_resource_config(call, request).await
     }
 
@@ -273,8 +288,9 @@ impl Layer for Recorded {
         request: ReadDataSourceRequest,
     ) -> Result<ReadDataSourceResponse, CallError> {
         let schema = self.schema.data_sources.get(&request.type_name);
-        let entry = self.entry("ReadDataSource").of(&request.type_name).value("config", &request.config, schema);
-        self.write(entry.capabilities(request.client_capabilities));
+        let entry =
+            self.entry("ReadDataSource").with_type(&request.type_name).with_value("config", &request.config, schema);
+        self.write(entry.with_capabilities(request.client_capabilities));
         self.inner.read_data_source(call, request).await
     }
 
@@ -284,8 +300,8 @@ impl Layer for Recorded {
         request: ValidateEphemeralResourceConfigRequest,
     ) -> Result<ValidateEphemeralResourceConfigResponse, CallError> {
         let schema = self.schema.ephemeral_resources.get(&request.type_name);
-        let entry = self.entry("ValidateEphemeralResourceConfig").of(&request.type_name);
-        self.write(entry.value("config", &request.config, schema));
+        let entry = self.entry("ValidateEphemeralResourceConfig").with_type(&request.type_name);
+        self.write(entry.with_value("config", &request.config, schema));
         self.inner.validate_ephemeral_resource_config(call, request).await
     }
 
@@ -295,8 +311,8 @@ impl Layer for Recorded {
         request: OpenEphemeralResourceRequest,
     ) -> Result<OpenEphemeralResourceResponse, CallError> {
         let schema = self.schema.ephemeral_resources.get(&request.type_name);
-        let entry = self.entry("OpenEphemeralResource").of(&request.type_name);
-        self.write(entry.value("config", &request.config, schema).capabilities(request.client_capabilities));
+        let entry = self.entry("OpenEphemeralResource").with_type(&request.type_name);
+        self.write(entry.with_value("config", &request.config, schema).with_capabilities(request.client_capabilities));
         self.inner.open_ephemeral_resource(call, request).await
     }
 
@@ -305,7 +321,7 @@ impl Layer for Recorded {
         call: &Call,
         request: RenewEphemeralResourceRequest,
     ) -> Result<RenewEphemeralResourceResponse, CallError> {
-        self.write(self.entry("RenewEphemeralResource").of(&request.type_name).private(&request.private));
+        self.write(self.entry("RenewEphemeralResource").with_type(&request.type_name).with_private(&request.private));
         self.inner.renew_ephemeral_resource(call, request).await
     }
 
@@ -314,7 +330,7 @@ impl Layer for Recorded {
         call: &Call,
         request: CloseEphemeralResourceRequest,
     ) -> Result<CloseEphemeralResourceResponse, CallError> {
-        self.write(self.entry("CloseEphemeralResource").of(&request.type_name).private(&request.private));
+        self.write(self.entry("CloseEphemeralResource").with_type(&request.type_name).with_private(&request.private));
         self.inner.close_ephemeral_resource(call, request).await
     }
 
@@ -331,14 +347,14 @@ impl Layer for Recorded {
         };
         let arguments = request.arguments.iter().enumerate();
         let arguments: Vec<Json> =
-            arguments.map(|(index, argument)| decoded(argument, &ty(index).unwrap_or(Type::Dynamic))).collect();
-        self.write(self.entry("CallFunction").of(&request.name).with("arguments", json!(arguments)));
+            arguments.map(|(index, argument)| decode_to_json(argument, &ty(index).unwrap_or(Type::Dynamic))).collect();
+        self.write(self.entry("CallFunction").with_type(&request.name).with("arguments", json!(arguments)));
         self.inner.call_function(call, request).await
     }
 }
 
-impl Recorded {
-    fn identity(&self, type_name: &str) -> Option<Type> {
+impl RecordingLayer {
+    fn identity_type(&self, type_name: &str) -> Option<Type> {
         Some(self.schema.identities.get(type_name)?.implied_type())
     }
 }

@@ -9,17 +9,22 @@ use denobridge_framework::PrivateData;
 
 use crate::cloud::Cloud;
 use crate::format::{DiagnosticSpec, Reply, SeveritySpec};
-use crate::rules::{Scope, path};
+use crate::rules::{Scope, to_path};
 
 /// The first reply whose condition is met.
-pub fn chosen<'r>(cloud: &Cloud, operation: &str, replies: &'r [Reply], object: &Value) -> Option<&'r Reply> {
-    let call = cloud.call(operation);
-    replies.iter().find(|reply| cloud.meets(&reply.when, call, object))
+pub fn select_reply<'r>(cloud: &Cloud, operation: &str, replies: &'r [Reply], object: &Value) -> Option<&'r Reply> {
+    let call = cloud.next_call_number(operation);
+    replies.iter().find(|reply| cloud.matches(&reply.when, call, object))
 }
 
 /// Returns the matching response after its delay.
-pub async fn given<'r>(cloud: &Cloud, operation: &str, replies: &'r [Reply], object: &Value) -> Option<&'r Reply> {
-    let reply = chosen(cloud, operation, replies, object)?;
+pub async fn await_reply<'r>(
+    cloud: &Cloud,
+    operation: &str,
+    replies: &'r [Reply],
+    object: &Value,
+) -> Option<&'r Reply> {
+    let reply = select_reply(cloud, operation, replies, object)?;
     if reply.delay_ms > 0 {
         tokio::time::sleep(Duration::from_millis(reply.delay_ms)).await;
     }
@@ -27,7 +32,7 @@ pub async fn given<'r>(cloud: &Cloud, operation: &str, replies: &'r [Reply], obj
 }
 
 /// The diagnostics of a response.
-pub fn said(reply: Option<&Reply>) -> Diagnostics {
+pub fn reply_diagnostics(reply: Option<&Reply>) -> Diagnostics {
     reply.map(|reply| reply.diagnostics.iter().map(diagnostic).collect()).unwrap_or_default()
 }
 
@@ -39,7 +44,7 @@ fn diagnostic(spec: &DiagnosticSpec) -> Diagnostic {
         },
         summary: spec.summary.clone(),
         detail: spec.detail.clone(),
-        attribute: path(&spec.path),
+        attribute: to_path(&spec.path),
     }
 }
 
@@ -47,7 +52,7 @@ fn diagnostic(spec: &DiagnosticSpec) -> Diagnostic {
 ///
 /// # Errors
 /// A key is reserved by the framework.
-pub fn remember(reply: Option<&Reply>, private: &mut PrivateData) -> Result<()> {
+pub fn set_private_data(reply: Option<&Reply>, private: &mut PrivateData) -> Result<()> {
     for (key, value) in reply.into_iter().flat_map(|reply| &reply.private) {
         private.set(key, value)?;
     }
@@ -58,18 +63,18 @@ pub fn remember(reply: Option<&Reply>, private: &mut PrivateData) -> Result<()> 
 ///
 /// # Errors
 /// A rule fails.
-pub fn changed(reply: Option<&Reply>, scope: &Scope<'_>, ty: &Type, mut state: Value) -> Result<Value> {
+pub fn apply_overrides(reply: Option<&Reply>, scope: &Scope<'_>, ty: &Type, mut state: Value) -> Result<Value> {
     for (name, rule) in reply.into_iter().flat_map(|reply| &reply.set) {
         let Some(ty) = ty.as_object().and_then(|object| object.attributes.get(name.as_str())) else {
             anyhow::bail!("a reply sets {name:?}, which the schema does not have");
         };
-        let value = scope.value(rule, ty, &state)?;
+        let value = scope.evaluate(rule, ty, &state)?;
         state = state.with_attribute(name.as_str(), value);
     }
     Ok(state)
 }
 
 /// Converts an error in the provider file to a diagnostic.
-pub fn fault(error: &anyhow::Error) -> Diagnostic {
+pub fn error_diagnostic(error: &anyhow::Error) -> Diagnostic {
     Diagnostic::error("The provider's file is wrong", format!("{error:#}."))
 }

@@ -14,8 +14,8 @@ use serde_json::Value as Json;
 
 use crate::cloud::Cloud;
 use crate::format::{Reply, ResourceSpec, UpgradeSpec};
-use crate::replies::{changed, fault, given, remember, said};
-use crate::rules::{Scope, path};
+use crate::replies::{apply_overrides, await_reply, error_diagnostic, reply_diagnostics, set_private_data};
+use crate::rules::{Scope, to_path};
 use crate::schema;
 
 /// A resource of the file.
@@ -51,89 +51,96 @@ impl Resource {
             None => return Ok(None),
         };
         let private = PrivateData::default();
-        self.scope(&private, object).text(text, object).map(Some)
+        self.scope(&private, object).interpolate(text, object).map(Some)
     }
 
     /// The object after a create or update.
-    fn made(&self, reply: Option<&Reply>, planned: &Value, config: &Value, private: &mut PrivateData) -> Result<Value> {
-        remember(reply, private)?;
+    fn build_state(
+        &self,
+        reply: Option<&Reply>,
+        planned: &Value,
+        config: &Value,
+        private: &mut PrivateData,
+    ) -> Result<Value> {
+        set_private_data(reply, private)?;
         // Rules may refer to values outside the plan, such as write-only attributes.
         let scope = self.scope(private, config);
-        let state = scope.completed(&self.spec.schema, &self.schema.block, planned)?;
-        let state = changed(reply, &scope, &self.ty, state)?;
+        let state = scope.compute_unknowns(&self.spec.schema, &self.schema.block, planned)?;
+        let state = apply_overrides(reply, &scope, &self.ty, state)?;
         Ok(denobridge_core::planning::write_only_nulled(&self.schema.block, &state))
     }
 
-    fn keep(&self, type_name: &str, state: &Value) -> Result<()> {
+    fn store(&self, type_name: &str, state: &Value) -> Result<()> {
         let Some(key) = self.key(state)? else { return Ok(()) };
-        self.cloud.keep(type_name, &key, &json::to_json(state, &self.ty)?)
+        self.cloud.store(type_name, &key, &json::to_json(state, &self.ty)?)
     }
 
-    fn found(&self, type_name: &str, key: &str) -> Result<Option<Value>> {
-        let Some(json) = self.cloud.object(type_name, key)? else { return Ok(None) };
+    fn load(&self, type_name: &str, key: &str) -> Result<Option<Value>> {
+        let Some(json) = self.cloud.load(type_name, key)? else { return Ok(None) };
         json::from_json(&json, &self.ty).map(Some).with_context(|| format!("the object {key} of {type_name}"))
     }
 
-    async fn created(&self, context: &Context, request: Create<'_>) -> Result<Outcome> {
+    async fn handle_create(&self, context: &Context, request: Create<'_>) -> Result<Outcome> {
         let type_name = context.type_name();
-        let reply = given(&self.cloud, &format!("create {type_name}"), &self.spec.create, &request.config).await;
-        let diagnostics = said(reply);
+        let reply = await_reply(&self.cloud, &format!("create {type_name}"), &self.spec.create, &request.config).await;
+        let diagnostics = reply_diagnostics(reply);
         if reply.is_some_and(|reply| reply.gone) {
             return Ok(Outcome { state: None, diagnostics });
         }
-        let state = self.made(reply, &request.planned, &request.config, request.private)?;
+        let state = self.build_state(reply, &request.planned, &request.config, request.private)?;
         let key = self.key(&state)?;
-        if let Some(key) = key.filter(|key| matches!(self.cloud.object(type_name, key), Ok(Some(_)))) {
+        if let Some(key) = key.filter(|key| matches!(self.cloud.load(type_name, key), Ok(Some(_)))) {
             let detail = format!("There is a {type_name} called {key:?} in the cloud.");
             return Ok(Outcome::failed(Diagnostic::error("The object exists already", detail)));
         }
-        self.keep(type_name, &state)?;
+        self.store(type_name, &state)?;
         Ok(Outcome { state: Some(state), diagnostics })
     }
 
-    async fn looked_at(&self, context: &Context, request: Read<'_>) -> Result<Outcome> {
+    async fn handle_read(&self, context: &Context, request: Read<'_>) -> Result<Outcome> {
         let type_name = context.type_name();
-        let reply = given(&self.cloud, &format!("read {type_name}"), &self.spec.read, &request.state).await;
-        let diagnostics = said(reply);
+        let reply = await_reply(&self.cloud, &format!("read {type_name}"), &self.spec.read, &request.state).await;
+        let diagnostics = reply_diagnostics(reply);
         if reply.is_some_and(|reply| reply.gone) {
             return Ok(Outcome { state: None, diagnostics });
         }
         let mut state = request.state;
-        if self.cloud.keeps()
+        if self.cloud.is_persistent()
             && let Some(key) = self.key(&state)?
         {
-            match self.found(type_name, &key)? {
+            match self.load(type_name, &key)? {
                 Some(found) => state = found,
                 None => return Ok(Outcome { state: None, diagnostics }),
             }
         }
-        remember(reply, request.private)?;
+        set_private_data(reply, request.private)?;
         let scope = self.scope(request.private, &state);
-        let state = changed(reply, &scope, &self.ty, state.clone())?;
+        let state = apply_overrides(reply, &scope, &self.ty, state.clone())?;
         Ok(Outcome { state: Some(state), diagnostics })
     }
 
-    async fn updated(&self, context: &Context, request: Update<'_>) -> Result<Outcome> {
+    async fn handle_update(&self, context: &Context, request: Update<'_>) -> Result<Outcome> {
         let type_name = context.type_name();
-        let reply = given(&self.cloud, &format!("update {type_name}"), &self.spec.update, &request.config).await;
-        let diagnostics = said(reply);
+        let reply = await_reply(&self.cloud, &format!("update {type_name}"), &self.spec.update, &request.config).await;
+        let diagnostics = reply_diagnostics(reply);
         if reply.is_some_and(|reply| reply.unchanged) {
             return Ok(Outcome { state: Some(request.prior), diagnostics });
         }
-        let state = self.made(reply, &request.planned, &request.config, request.private)?;
+        let state = self.build_state(reply, &request.planned, &request.config, request.private)?;
         if let Some(key) = self.key(&request.prior)? {
             self.cloud.remove(type_name, &key);
         }
-        self.keep(type_name, &state)?;
+        self.store(type_name, &state)?;
         Ok(Outcome { state: Some(state), diagnostics })
     }
 
-    async fn imported(&self, context: &Context, key: &str, private: &mut PrivateData) -> Result<Outcome> {
+    async fn handle_import(&self, context: &Context, key: &str, private: &mut PrivateData) -> Result<Outcome> {
         let type_name = context.type_name();
         let reply =
-            given(&self.cloud, &format!("import {type_name}"), &self.spec.import, &Value::null(Type::Dynamic)).await;
-        let diagnostics = said(reply);
-        let state = match self.found(type_name, key)? {
+            await_reply(&self.cloud, &format!("import {type_name}"), &self.spec.import, &Value::null(Type::Dynamic))
+                .await;
+        let diagnostics = reply_diagnostics(reply);
+        let state = match self.load(type_name, key)? {
             Some(state) if !reply.is_some_and(|reply| reply.gone) => state,
             _ if diagnostics.has_errors() => return Ok(Outcome { state: None, diagnostics }),
             _ => {
@@ -141,34 +148,34 @@ impl Resource {
                 return Ok(Outcome::failed(Diagnostic::error("Cannot import what does not exist", detail)));
             }
         };
-        remember(reply, private)?;
+        set_private_data(reply, private)?;
         let scope = self.scope(private, &state);
-        let state = changed(reply, &scope, &self.ty, state.clone())?;
+        let state = apply_overrides(reply, &scope, &self.ty, state.clone())?;
         Ok(Outcome { state: Some(state), diagnostics })
     }
 
-    async fn planned(&self, context: &Context, plan: &mut PlanEdit) -> Result<Diagnostics> {
+    async fn handle_plan(&self, context: &Context, plan: &mut PlanEdit) -> Result<Diagnostics> {
         if plan.kind() == PlanKind::Delete {
             return Ok(Diagnostics::new());
         }
         for (name, spec) in self.spec.schema.attributes.iter().filter(|(_, spec)| spec.planned) {
             let (Some(rule), Some(value)) = (&spec.value, plan.planned().attribute(name)) else { continue };
             if !value.is_known() {
-                let value = self.scope(&plan.private, plan.config()).value(rule, &value.ty(), plan.planned())?;
+                let value = self.scope(&plan.private, plan.config()).evaluate(rule, &value.ty(), plan.planned())?;
                 plan.set(name, value);
             }
         }
         let config = plan.config().clone();
-        let reply = given(&self.cloud, &format!("plan {}", context.type_name()), &self.spec.plan, &config).await;
-        remember(reply, &mut plan.private)?;
-        let state = changed(reply, &self.scope(&plan.private, &config), &self.ty, plan.planned().clone())?;
+        let reply = await_reply(&self.cloud, &format!("plan {}", context.type_name()), &self.spec.plan, &config).await;
+        set_private_data(reply, &mut plan.private)?;
+        let state = apply_overrides(reply, &self.scope(&plan.private, &config), &self.ty, plan.planned().clone())?;
         for name in reply.into_iter().flat_map(|reply| reply.set.keys()) {
             plan.set(name, state.attribute(name).cloned().unwrap_or(Value::null(Type::Dynamic)));
         }
         for steps in reply.into_iter().flat_map(|reply| &reply.replace) {
-            plan.require_replace(path(steps));
+            plan.require_replace(to_path(steps));
         }
-        Ok(said(reply))
+        Ok(reply_diagnostics(reply))
     }
 }
 
@@ -189,39 +196,41 @@ impl ErasedResource for Resource {
     fn state_upgrades(&self) -> StateUpgrades {
         self.spec.upgrades.iter().fold(StateUpgrades::default(), |steps, (from, spec)| {
             let (from, spec) = (*from, spec.clone());
-            steps.from_version(from, move |stored| upgraded(from, &spec, stored))
+            steps.from_version(from, move |stored| upgrade_state(from, &spec, stored))
         })
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        said(given(&self.cloud, &format!("validate {}", context.type_name()), &self.spec.validate, config).await)
+        reply_diagnostics(
+            await_reply(&self.cloud, &format!("validate {}", context.type_name()), &self.spec.validate, config).await,
+        )
     }
 
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
-        self.planned(context, plan).await.unwrap_or_else(|error| fault(&error).into())
+        self.handle_plan(context, plan).await.unwrap_or_else(|error| error_diagnostic(&error).into())
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
-        self.created(context, request).await.unwrap_or_else(|error| Outcome::failed(fault(&error)))
+        self.handle_create(context, request).await.unwrap_or_else(|error| Outcome::failed(error_diagnostic(&error)))
     }
 
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
-        self.looked_at(context, request).await.unwrap_or_else(|error| Outcome::failed(fault(&error)))
+        self.handle_read(context, request).await.unwrap_or_else(|error| Outcome::failed(error_diagnostic(&error)))
     }
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
-        self.updated(context, request).await.unwrap_or_else(|error| Outcome::failed(fault(&error)))
+        self.handle_update(context, request).await.unwrap_or_else(|error| Outcome::failed(error_diagnostic(&error)))
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
         let type_name = context.type_name();
-        let reply = given(&self.cloud, &format!("delete {type_name}"), &self.spec.delete, &request.prior).await;
-        let diagnostics = said(reply);
+        let reply = await_reply(&self.cloud, &format!("delete {type_name}"), &self.spec.delete, &request.prior).await;
+        let diagnostics = reply_diagnostics(reply);
         if !diagnostics.has_errors() {
             match self.key(&request.prior) {
                 Ok(Some(key)) => self.cloud.remove(type_name, &key),
                 Ok(None) => {}
-                Err(error) => return fault(&error).into(),
+                Err(error) => return error_diagnostic(&error).into(),
             }
         }
         diagnostics
@@ -229,20 +238,22 @@ impl ErasedResource for Resource {
 
     async fn import(&self, context: &Context, request: Import<'_>) -> Outcome {
         let ImportTarget::Id(id) = request.target;
-        self.imported(context, id, request.private).await.unwrap_or_else(|error| Outcome::failed(fault(&error)))
+        self.handle_import(context, id, request.private)
+            .await
+            .unwrap_or_else(|error| Outcome::failed(error_diagnostic(&error)))
     }
 
     async fn import_by_identity(&self, context: &Context, request: ImportIdentity<'_>) -> Outcome {
         let imported = async {
             let key = self.key(&request.identity)?.context("an import needs a `key`")?;
-            self.imported(context, &key, request.private).await
+            self.handle_import(context, &key, request.private).await
         };
-        imported.await.unwrap_or_else(|error| Outcome::failed(fault(&error)))
+        imported.await.unwrap_or_else(|error| Outcome::failed(error_diagnostic(&error)))
     }
 }
 
 /// A state upgrade from one version to the next.
-fn upgraded(from: i64, spec: &UpgradeSpec, stored: Json) -> Result<Json, Diagnostics> {
+fn upgrade_state(from: i64, spec: &UpgradeSpec, stored: Json) -> Result<Json, Diagnostics> {
     let wrong =
         |detail: String| Diagnostics::from(Diagnostic::error("The stored state is not as it was written", detail));
     if let Some(expected) = &spec.expect

@@ -25,13 +25,15 @@ impl Scope<'_> {
     ///
     /// # Errors
     /// The rule refers to a missing value or produces the wrong type.
-    pub fn value(&self, rule: &Rule, ty: &Type, object: &Value) -> Result<Value> {
+    pub fn evaluate(&self, rule: &Rule, ty: &Type, object: &Value) -> Result<Value> {
         let found = match rule {
             Rule::Constant(json) => return parse_value(json, ty),
             Rule::Null => return Ok(Value::null(ty.clone())),
             Rule::Copy(name) => self.attribute(name, object)?.clone(),
-            Rule::Text(text) => Value::string(self.text(text, object)?),
-            Rule::Counter(name) => Value::number(i64::try_from(self.cloud.count(&self.text(name, object)?))?),
+            Rule::Text(text) => Value::string(self.interpolate(text, object)?),
+            Rule::Counter(name) => {
+                Value::number(i64::try_from(self.cloud.next_count(&self.interpolate(name, object)?))?)
+            }
             Rule::Bytes(length) => Value::string("x".repeat(*length)),
             Rule::Private(key) => match self.private.get::<Json>(key)? {
                 Some(json) => return parse_value(&json, ty),
@@ -45,7 +47,7 @@ impl Scope<'_> {
     ///
     /// # Errors
     /// An attribute is missing or is not a string, number or boolean.
-    pub fn text(&self, text: &str, object: &Value) -> Result<String> {
+    pub fn interpolate(&self, text: &str, object: &Value) -> Result<String> {
         let mut done = String::new();
         let mut rest = text;
         while let Some((before, after)) = rest.split_once('{') {
@@ -68,24 +70,29 @@ impl Scope<'_> {
     ///
     /// # Errors
     /// A rule fails. The error names the attribute.
-    pub fn completed(&self, spec: &BlockSpec, block: &Block, object: &Value) -> Result<Value> {
+    pub fn compute_unknowns(&self, spec: &BlockSpec, block: &Block, object: &Value) -> Result<Value> {
         if object.as_entries().is_none() {
             return Ok(object.clone());
         }
-        let mut done = self.attributes(&spec.attributes, object)?;
+        let mut done = self.compute_attributes(&spec.attributes, object)?;
         for nested in &block.blocks {
             let (Some(inner), Some(nested_spec)) = (object.attribute(&nested.name), spec.blocks.get(&*nested.name))
             else {
                 continue;
             };
-            let inner =
-                each(nested.nesting, inner, &|object| self.completed(&nested_spec.schema, &nested.block, object))?;
+            let inner = map_objects(nested.nesting, inner, &|object| {
+                self.compute_unknowns(&nested_spec.schema, &nested.block, object)
+            })?;
             done = done.with_attribute(nested.name.clone(), inner);
         }
         Ok(done)
     }
 
-    fn attributes(&self, specs: &std::collections::BTreeMap<String, AttributeSpec>, object: &Value) -> Result<Value> {
+    fn compute_attributes(
+        &self,
+        specs: &std::collections::BTreeMap<String, AttributeSpec>,
+        object: &Value,
+    ) -> Result<Value> {
         let mut done = object.clone();
         if object.as_entries().is_none() {
             return Ok(done);
@@ -95,11 +102,11 @@ impl Scope<'_> {
             let settled = match &spec.nested {
                 _ if !value.is_known() => {
                     let rule = spec.value.as_ref().unwrap_or(&Rule::Null);
-                    self.value(rule, &value.ty(), &done).with_context(|| format!("attribute {name}"))?
+                    self.evaluate(rule, &value.ty(), &done).with_context(|| format!("attribute {name}"))?
                 }
                 Some(nested) => {
                     let nesting = crate::schema::nesting(nested.nesting);
-                    each(nesting, value, &|object| self.attributes(&nested.attributes, object))?
+                    map_objects(nesting, value, &|object| self.compute_attributes(&nested.attributes, object))?
                 }
                 None => continue,
             };
@@ -110,13 +117,13 @@ impl Scope<'_> {
 }
 
 /// Transforms every object in a value.
-fn each(nesting: Nesting, value: &Value, change: &dyn Fn(&Value) -> Result<Value>) -> Result<Value> {
+fn map_objects(nesting: Nesting, value: &Value, change: &dyn Fn(&Value) -> Result<Value>) -> Result<Value> {
     Ok(match (nesting, value.kind()) {
         (_, ValueKind::Null(_) | ValueKind::Unknown(..)) => value.clone(),
         (Nesting::Single | Nesting::Group, _) => change(value)?,
-        (_, ValueKind::List(ty, items)) => Value::list(ty.clone(), changed(items, change)?),
-        (_, ValueKind::Set(ty, items)) => Value::set(ty.clone(), changed(items, change)?),
-        (_, ValueKind::Tuple(items)) => Value::tuple(changed(items, change)?),
+        (_, ValueKind::List(ty, items)) => Value::list(ty.clone(), map_items(items, change)?),
+        (_, ValueKind::Set(ty, items)) => Value::set(ty.clone(), map_items(items, change)?),
+        (_, ValueKind::Tuple(items)) => Value::tuple(map_items(items, change)?),
         (_, ValueKind::Map(ty, entries)) => {
             let entries: Result<Vec<_>> = entries.iter().map(|(key, item)| Ok((key.clone(), change(item)?))).collect();
             Value::map(ty.clone(), entries?)
@@ -129,12 +136,12 @@ fn each(nesting: Nesting, value: &Value, change: &dyn Fn(&Value) -> Result<Value
     })
 }
 
-fn changed(items: &[Value], change: &dyn Fn(&Value) -> Result<Value>) -> Result<Vec<Value>> {
+fn map_items(items: &[Value], change: &dyn Fn(&Value) -> Result<Value>) -> Result<Vec<Value>> {
     items.iter().map(change).collect()
 }
 
 /// Converts to a framework path.
-pub fn path(steps: &[crate::format::Step]) -> denobridge_core::cty::Path {
+pub fn to_path(steps: &[crate::format::Step]) -> denobridge_core::cty::Path {
     use crate::format::Step;
     steps
         .iter()

@@ -77,10 +77,10 @@ fn nested_block(name: &str, spec: &NestedBlockSpec) -> Result<NestedBlockDefinit
 }
 
 fn attribute(name: &str, spec: &AttributeSpec) -> Result<AttributeDefinition> {
-    settled(name, spec).with_context(|| format!("attribute {name}"))
+    build_attribute(name, spec).with_context(|| format!("attribute {name}"))
 }
 
-fn settled(name: &str, spec: &AttributeSpec) -> Result<AttributeDefinition> {
+fn build_attribute(name: &str, spec: &AttributeSpec) -> Result<AttributeDefinition> {
     let ty = match (&spec.ty, &spec.nested) {
         (Some(ty), None) => TypeDefinition::Plain(parse_type(ty)?),
         (None, Some(nested)) => {

@@ -10,26 +10,26 @@ use crate::cloud::Cloud;
 use crate::{parse, provider};
 
 /// The project's folder.
-fn project() -> PathBuf {
+fn project_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../..")
 }
 
-fn built(text: &str, cloud: Cloud) -> anyhow::Result<impl Provider + use<>> {
+fn build_provider(text: &str, cloud: Cloud) -> anyhow::Result<impl Provider + use<>> {
     provider("x", parse(text)?, Arc::new(cloud))
 }
 
 #[test]
 fn documented_example_loads() {
-    let page = std::fs::read_to_string(project().join("tests/providers/README.md")).unwrap();
+    let page = std::fs::read_to_string(project_root().join("tests/providers/README.md")).unwrap();
     let (_, rest) = page.split_once("```json\n").unwrap();
     let (example, _) = rest.split_once("```").unwrap();
-    built(example, Cloud::default()).unwrap();
+    build_provider(example, Cloud::default()).unwrap();
 }
 
 #[test]
 fn regression_provider_files_load() {
     let mut seen = 0;
-    for folder in std::fs::read_dir(project().join("tests/reports")).unwrap().flatten() {
+    for folder in std::fs::read_dir(project_root().join("tests/reports")).unwrap().flatten() {
         let Ok(files) = std::fs::read_dir(folder.path()) else { continue };
         for file in files.flatten().map(|file| file.path()) {
             let name = file.file_name().unwrap().to_string_lossy().into_owned();
@@ -37,7 +37,7 @@ fn regression_provider_files_load() {
                 continue;
             }
             let text = std::fs::read_to_string(&file).unwrap();
-            if let Err(error) = built(&text, Cloud::default()) {
+            if let Err(error) = build_provider(&text, Cloud::default()) {
                 panic!("{}: {error:#}", file.display());
             }
             seen += 1;
@@ -48,7 +48,7 @@ fn regression_provider_files_load() {
 
 #[test]
 fn reports_invalid_fields_with_location() {
-    let problem = |text: &str| format!("{:#}", built(text, Cloud::default()).err().unwrap());
+    let problem = |text: &str| format!("{:#}", build_provider(text, Cloud::default()).err().unwrap());
     let wrong = "{\n  \"resources\": {\"x_a\": {\"schema\": {\"attributes\": {\"a\": {\"typ\": \"string\"}}}}}\n}";
     assert!(problem(wrong).starts_with("unknown field `typ`, expected one of `type`, "), "{}", problem(wrong));
     assert!(problem(wrong).contains("at line 2 column 61"), "{}", problem(wrong));
@@ -68,7 +68,7 @@ struct Host<P> {
 }
 
 impl<P: Provider> Host<P> {
-    async fn of(provider: P) -> Self {
+    async fn new(provider: P) -> Self {
         let answer = provider.get_provider_schema(&Call::new(), Default::default()).await.unwrap();
         Self { ty: answer.schema.resources["x_a"].implied_type(), provider }
     }
@@ -118,7 +118,7 @@ const OBJECT: &str = r#"{"resources": {"x_a": {"schema": {"attributes": {
 #[tokio::test]
 async fn stores_objects_in_cloud() {
     let folder = tempfile::tempdir().unwrap();
-    let host = Host::of(built(OBJECT, Cloud::new(Some(folder.path().into()))).unwrap()).await;
+    let host = Host::new(build_provider(OBJECT, Cloud::new(Some(folder.path().into()))).unwrap()).await;
     let config = json!({"name": "n", "disk": [{"a": "1"}]});
     let planned = host.plan(&Json::Null, &config, &config).await.planned_state;
     let plan = planned.decode(&host.ty).unwrap();
@@ -148,7 +148,7 @@ async fn stores_objects_in_cloud() {
 
 #[tokio::test]
 async fn failed_create_can_leave_object() {
-    let host = Host::of(built(OBJECT, Cloud::default()).unwrap()).await;
+    let host = Host::new(build_provider(OBJECT, Cloud::default()).unwrap()).await;
     let config = json!({"name": "half", "disk": []});
     let planned = host.plan(&Json::Null, &config, &config).await.planned_state;
     let made = host.apply(&Json::Null, &config, planned).await;
@@ -161,7 +161,7 @@ async fn failed_create_can_leave_object() {
 async fn upgrade_rejects_unexpected_state() {
     let text = r#"{"resources": {"x_a": {"version": 1, "schema": {"attributes": {"new": {"type": "string"}}},
         "upgrades": {"0": {"expect": {"old": "v"}, "rename": {"old": "new"}}}}}}"#;
-    let host = Host::of(built(text, Cloud::default()).unwrap()).await;
+    let host = Host::new(build_provider(text, Cloud::default()).unwrap()).await;
     let upgrade = |stored: &'static [u8]| {
         let raw_state = RawState { json: stored.into(), ..Default::default() };
         let request = UpgradeResourceStateRequest { type_name: "x_a".into(), version: 0, raw_state };

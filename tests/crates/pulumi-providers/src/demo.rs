@@ -37,7 +37,7 @@ fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
     attribute
 }
 
-pub fn thing() -> Block {
+pub fn resource_block() -> Block {
     Block {
         attributes: vec![
             attribute("id", Type::String, "c"),
@@ -76,7 +76,7 @@ fn provider_schema(version: i64) -> ProviderSchema {
     };
     ProviderSchema {
         provider: Schema { version: 0, block: settings },
-        resources: [("demo_thing".into(), Schema { version, block: thing() })].into(),
+        resources: [("demo_thing".into(), Schema { version, block: resource_block() })].into(),
         ..ProviderSchema::default()
     }
 }
@@ -90,16 +90,16 @@ fn differs(left: &Value, right: &Value, name: &str) -> bool {
 }
 
 impl Demo {
-    fn ty() -> Type {
-        thing().implied_type()
+    fn resource_type() -> Type {
+        resource_block().implied_type()
     }
 
     fn decode(value: &DynamicValue) -> Value {
-        value.decode(&Self::ty()).expect("conforms")
+        value.decode(&Self::resource_type()).expect("conforms")
     }
 
     /// Like a script's response: a list, and a number that a double cannot represent.
-    fn state_of(planned: &Value) -> Value {
+    fn applied_state(planned: &Value) -> Value {
         let size = planned.attribute("size").cloned().unwrap_or_else(|| Value::null(Type::Number));
         let exact: denobridge_core::cty::Number = "9007199254740993".parse().expect("number");
         Value::object([
@@ -181,7 +181,7 @@ impl Provider for Demo {
                 object.insert("thing_name".to_owned(), label);
             }
         }
-        let upgraded = json::from_json(&raw, &Self::ty()).expect("conforms");
+        let upgraded = json::from_json(&raw, &Self::resource_type()).expect("conforms");
         Ok(UpgradeResourceStateResponse { upgraded_state: upgraded.into(), diagnostics: Diagnostics::new() })
     }
 
@@ -200,7 +200,7 @@ impl Provider for Demo {
                 ..PlanResourceChangeResponse::default()
             });
         }
-        planned = write_only_nulled(&thing(), &planned);
+        planned = write_only_nulled(&resource_block(), &planned);
         if text(&planned, "thing_name") == "panic" {
             panic!("on purpose");
         }
@@ -252,7 +252,7 @@ impl Provider for Demo {
             actual = actual.with_attribute("token", token);
         }
         if !actual.attribute("state").is_some_and(Value::is_wholly_known) {
-            let state = Self::state_of(&actual);
+            let state = Self::applied_state(&actual);
             actual = actual.with_attribute("state", state);
         }
         let mut diagnostics = Diagnostics::new();
@@ -297,7 +297,7 @@ impl Provider for Demo {
     async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
         let current = Self::decode(&request.current_state);
         let found = self.things.lock().expect("lock").get(text(&current, "id")).cloned();
-        let new_state = found.unwrap_or_else(|| Value::null(Self::ty()));
+        let new_state = found.unwrap_or_else(|| Value::null(Self::resource_type()));
         Ok(ReadResourceResponse { new_state: new_state.into(), private: request.private, ..Default::default() })
     }
 
@@ -306,11 +306,11 @@ impl Provider for Demo {
         _: &Call,
         request: ImportResourceStateRequest,
     ) -> Result<ImportResourceStateResponse, CallError> {
-        let nothing = thing().attributes.into_iter().map(|attribute| {
+        let nothing = resource_block().attributes.into_iter().map(|attribute| {
             let ty = attribute.implied_type();
             (attribute.name, Value::null(ty))
         });
-        let rules = Value::list(thing().blocks[0].block.implied_type(), []);
+        let rules = Value::list(resource_block().blocks[0].block.implied_type(), []);
         let state = Value::object(nothing.chain([("rule".into(), rules)]));
         let state = state.with_attribute("id", Value::string(&request.id));
         let imported = ImportedResource { type_name: request.type_name, state: state.into(), ..Default::default() };
@@ -319,14 +319,14 @@ impl Provider for Demo {
 }
 
 /// Where the demo package comes from.
-pub struct Source {
+pub struct DemoSource {
     pub demo: Arc<Demo>,
     /// Encode and decode every value at the `Provider` trait, which drops marks and typed nulls as the wire does.
     pub reencoded: bool,
 }
 
 #[async_trait]
-impl PackageSource for Source {
+impl PackageSource for DemoSource {
     async fn resolve(&self, _: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
         let name = match parameter {
             Parameter::None => "demo".to_owned(),

@@ -25,11 +25,11 @@ pub struct Journal {
 }
 
 impl Journal {
-    pub fn from_environment() -> Arc<Self> {
+    pub fn from_env() -> Arc<Self> {
         Arc::new(Self { file: std::env::var_os(JOURNAL).map(Into::into), ..Self::default() })
     }
 
-    fn note(&self, line: impl Into<String>) {
+    fn record(&self, line: impl Into<String>) {
         let line = line.into();
         if let Some(path) = &self.file {
             let mut file = std::fs::OpenOptions::new().append(true).create(true).open(path).expect("opens");
@@ -46,11 +46,11 @@ impl Journal {
 pub fn provider(journal: &Arc<Journal>) -> Result<Arc<dyn Provider>, BuildError> {
     let builder = ProviderBuilder::new("kinds")
         .config_schema(schema(vec![attribute("greeting", Type::String, "o")]))
-        .resource("kinds_box", Box::new(Boxes))
-        .list_resource("kinds_box", Box::new(Boxes))
-        .data_source("kinds_word", Box::new(Words))
-        .ephemeral_resource("kinds_token", Box::new(Tokens(Arc::clone(journal))))
-        .action("kinds_greet", Box::new(Greetings(Arc::clone(journal))));
+        .resource("kinds_box", Box::new(BoxLister))
+        .list_resource("kinds_box", Box::new(BoxLister))
+        .data_source("kinds_word", Box::new(WordDataSource))
+        .ephemeral_resource("kinds_token", Box::new(TokenResource(Arc::clone(journal))))
+        .action("kinds_greet", Box::new(GreetAction(Arc::clone(journal))));
     let provider = functions().into_iter().fold(builder, |builder, (name, function)| builder.function(name, function));
     Ok(Arc::new(provider.build()?))
 }
@@ -81,11 +81,11 @@ fn is_true(value: &Value, name: &str) -> bool {
 }
 
 /// Boxes that are always there.
-struct Boxes;
+struct BoxLister;
 
 const SIZES: [i64; 3] = [1, 2, 3];
 
-fn found_box(size: i64) -> Value {
+fn listed_box(size: i64) -> Value {
     Value::object([
         ("id", Value::string(format!("box-{size}"))),
         ("inner_size", Value::number(size)),
@@ -102,7 +102,7 @@ fn box_schema() -> Schema {
 }
 
 #[async_trait]
-impl ErasedResource for Boxes {
+impl ErasedResource for BoxLister {
     fn schema(&self) -> Schema {
         box_schema()
     }
@@ -119,7 +119,7 @@ impl ErasedResource for Boxes {
     }
 
     async fn create(&self, _: &Context, request: Create<'_>) -> Outcome {
-        Outcome::of(found_box(number(&request.planned, "inner_size").unwrap_or_default()))
+        Outcome::of(listed_box(number(&request.planned, "inner_size").unwrap_or_default()))
     }
 
     async fn read(&self, _: &Context, request: Read<'_>) -> Outcome {
@@ -136,12 +136,12 @@ impl ErasedResource for Boxes {
 }
 
 #[async_trait]
-impl ErasedListResource for Boxes {
+impl ErasedListResource for BoxLister {
     fn schema(&self) -> Schema {
         schema(vec![attribute("at_least", Type::Number, "o"), attribute("limit", Type::String, "o")])
     }
 
-    async fn list(&self, _: &Context, query: ListQuery, found: &Found) -> Diagnostics {
+    async fn list(&self, _: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
         let least = number(&query.config, "at_least").unwrap_or_default();
         if least > 9 {
             return Diagnostic::error("Too large", "there are no such boxes")
@@ -149,7 +149,7 @@ impl ErasedListResource for Boxes {
                 .into();
         }
         for size in SIZES.into_iter().filter(|size| *size >= least) {
-            let object = found_box(size);
+            let object = listed_box(size);
             let identity = Value::object([("id", object.attribute("id").cloned().expect("id"))]);
             let object = Some(object).filter(|_| query.include_object);
             let display_name = format!("Box of size {size}");
@@ -162,10 +162,10 @@ impl ErasedListResource for Boxes {
 }
 
 /// Looks words up.
-struct Words;
+struct WordDataSource;
 
 #[async_trait]
-impl ErasedDataSource for Words {
+impl ErasedDataSource for WordDataSource {
     fn schema(&self) -> Schema {
         let letter = Type::object([("letter_code", Type::Number), ("as_text", Type::String)]);
         schema(vec![
@@ -210,10 +210,10 @@ impl ErasedDataSource for Words {
 }
 
 /// Hands out tokens.
-struct Tokens(Arc<Journal>);
+struct TokenResource(Arc<Journal>);
 
 #[async_trait]
-impl ErasedEphemeralResource for Tokens {
+impl ErasedEphemeralResource for TokenResource {
     fn schema(&self) -> Schema {
         schema(vec![
             attribute("owner_name", Type::String, "r"),
@@ -228,7 +228,7 @@ impl ErasedEphemeralResource for Tokens {
             let diagnostics = Diagnostic::error("No owner", "somebody has to own it").into();
             return Opened { diagnostics, ..Opened::default() };
         }
-        self.0.note(format!("opened for {owner}"));
+        self.0.record(format!("opened for {owner}"));
         private.set("owner", &owner).expect("set");
         private.set("renewals", &0).expect("set");
         let after = number(&config, "renew_after").and_then(|after| u64::try_from(after).ok());
@@ -243,7 +243,7 @@ impl ErasedEphemeralResource for Tokens {
         let owner: String = private.get("owner").expect("readable").expect("there");
         let renewals: u32 = private.get("renewals").expect("readable").expect("there");
         private.set("renewals", &(renewals + 1)).expect("set");
-        self.0.note(format!("renewed for {owner}"));
+        self.0.record(format!("renewed for {owner}"));
         if owner == "unlucky" {
             let diagnostics = Diagnostic::error("Not renewed", "the `owner_name` has left").into();
             return Renewed { diagnostics, ..Renewed::default() };
@@ -254,7 +254,7 @@ impl ErasedEphemeralResource for Tokens {
     async fn close(&self, _: &Context, private: &PrivateData) -> Diagnostics {
         let owner: String = private.get("owner").expect("readable").expect("there");
         let renewals: u32 = private.get("renewals").expect("readable").expect("there");
-        self.0.note(format!("closed for {owner} after {renewals} renewals"));
+        self.0.record(format!("closed for {owner} after {renewals} renewals"));
         if owner == "unlucky" {
             return Diagnostic::warning("Left behind", "the `owner_name` has left a mess").into();
         }
@@ -263,10 +263,10 @@ impl ErasedEphemeralResource for Tokens {
 }
 
 /// Greets people.
-struct Greetings(Arc<Journal>);
+struct GreetAction(Arc<Journal>);
 
 #[async_trait]
-impl ErasedAction for Greetings {
+impl ErasedAction for GreetAction {
     fn schema(&self) -> Schema {
         schema(vec![
             attribute("who_is_met", Type::String, "r"),
@@ -292,7 +292,7 @@ impl ErasedAction for Greetings {
             let error = Diagnostic::error("A stranger", "who is that?").at(Path::root().attribute("who_is_met"));
             return ActionPlan { diagnostics: error.into(), ..ActionPlan::default() };
         }
-        self.0.note(format!("planned to greet {}", text(config, "who_is_met")));
+        self.0.record(format!("planned to greet {}", text(config, "who_is_met")));
         ActionPlan::default()
     }
 
@@ -305,10 +305,10 @@ impl ErasedAction for Greetings {
             tokio::time::sleep(std::time::Duration::from_millis(300)).await;
         }
         if is_true(&config, "fails") {
-            self.0.note(format!("did not greet {who}"));
+            self.0.record(format!("did not greet {who}"));
             return Diagnostic::error("Not heard", "shout").at(Path::root().attribute("who_is_met")).into();
         }
-        self.0.note(format!("greeted {who}, {:?}", text(&config, "triggers")));
+        self.0.record(format!("greeted {who}, {:?}", text(&config, "triggers")));
         Diagnostics::new()
     }
 }

@@ -11,13 +11,13 @@ use pb::invoke_action::event::Type as Event;
 use serde_json::Value as Json;
 use tonic::Status;
 
-use crate::schema::{identity_type_of, type_of};
+use crate::schema::{identity_type, schema_type};
 use crate::{Client, Plugin};
 
 /// The components to call. An omitted kind gets empty requests. Values use Terraform's JSON format; omitted attributes are
 /// null.
 #[derive(Clone, Debug, Default)]
-pub struct Script {
+pub struct CallPlan {
     /// The provider's configuration.
     pub provider: Json,
     /// A resource type, and a configuration of it.
@@ -42,7 +42,7 @@ pub struct Script {
 
 /// The result of one call.
 #[derive(Clone, Debug, Default)]
-pub struct Answer {
+pub struct CallResult {
     /// The debug representation of the response, or of all messages in a stream.
     pub text: String,
     /// The user-visible text: diagnostics, progress and function errors.
@@ -52,10 +52,10 @@ pub struct Answer {
 }
 
 /// The last response of each procedure, by name.
-pub type Answers = BTreeMap<&'static str, Result<Answer, Status>>;
+pub type CallResults = BTreeMap<&'static str, Result<CallResult, Status>>;
 
-impl Answer {
-    fn of<R: std::fmt::Debug>(response: &R, diagnostics: &[pb::Diagnostic]) -> Self {
+impl CallResult {
+    fn new<R: std::fmt::Debug>(response: &R, diagnostics: &[pb::Diagnostic]) -> Self {
         let said = diagnostics.iter().map(|said| format!("{}: {}", said.summary, said.detail)).collect();
         let failed = diagnostics.iter().any(|said| said.severity() == pb::diagnostic::Severity::Error);
         Self { text: format!("{response:?}"), said, failed }
@@ -63,39 +63,39 @@ impl Answer {
 }
 
 /// Calls every procedure and deletes the objects that it creates.
-pub async fn every_procedure(plugin: &Plugin, script: &Script) -> Answers {
-    let mut walk = Walk {
+pub async fn call_every_procedure(plugin: &Plugin, script: &CallPlan) -> CallResults {
+    let mut walk = ProcedureRunner {
         client: plugin.provider().await,
         schema: Default::default(),
         identities: Default::default(),
-        answers: Answers::new(),
+        answers: CallResults::new(),
     };
-    walk.provider(script).await;
-    walk.resource(script).await;
-    walk.data_and_functions(script).await;
-    walk.ephemeral_resource(script).await;
-    walk.action(script).await;
-    walk.list_resource(script).await;
-    walk.state_store(script).await;
+    walk.call_provider(script).await;
+    walk.call_resource(script).await;
+    walk.call_data_and_functions(script).await;
+    walk.call_ephemeral_resource(script).await;
+    walk.call_action(script).await;
+    walk.call_list_resource(script).await;
+    walk.call_state_store(script).await;
     walk.stop().await;
     walk.answers
 }
 
-struct Walk {
+struct ProcedureRunner {
     client: Client,
     schema: pb::get_provider_schema::Response,
     identities: pb::get_resource_identity_schemas::Response,
-    answers: Answers,
+    answers: CallResults,
 }
 
 /// Makes a unary call, records the response and returns it.
-macro_rules! ask {
+macro_rules! call {
     ($walk:ident, $name:literal, $procedure:ident $request:tt) => {{
         let request = pb::$procedure::Request $request;
         match $walk.client.$procedure(request).await {
             Ok(response) => {
                 let response = response.into_inner();
-                $walk.answers.insert($name, Ok(Answer::of(&response, &response.diagnostics)));
+                $walk.answers.insert($name, Ok(CallResult::new(&response, &response.diagnostics)));
                 response
             }
             Err(status) => {
@@ -107,73 +107,73 @@ macro_rules! ask {
 }
 
 /// A component's name and typed configuration. Both are empty if the kind is omitted.
-fn configured(
+fn component_config(
     schemas: &BTreeMap<String, pb::Schema>,
     given: &Option<(&'static str, Json)>,
 ) -> (String, Type, Option<pb::DynamicValue>) {
     let Some((name, config)) = given else { return (String::new(), Type::Dynamic, None) };
     let schema = schemas.get(*name).unwrap_or_else(|| panic!("the provider has no {name}"));
-    let ty = type_of(schema);
-    let config = encoded(config, &ty);
+    let ty = schema_type(schema);
+    let config = encode_value(config, &ty);
     ((*name).to_owned(), ty, config)
 }
 
 /// Encodes a value with all its attributes, as Terraform does.
-fn encoded(value: &Json, ty: &Type) -> Option<pb::DynamicValue> {
-    let value = json::from_json(&complete(value, ty), ty).unwrap();
+fn encode_value(value: &Json, ty: &Type) -> Option<pb::DynamicValue> {
+    let value = json::from_json(&fill_omitted(value, ty), ty).unwrap();
     let msgpack = DynamicValue::from(value).to_msgpack(ty).unwrap();
     Some(pb::DynamicValue { msgpack, json: Bytes::new() })
 }
 
 /// Fills in omitted attributes with null and omitted blocks with empty values.
-fn complete(value: &Json, ty: &Type) -> Json {
+fn fill_omitted(value: &Json, ty: &Type) -> Json {
     match (value, ty) {
         (Json::Object(given), Type::Object(object)) => {
             let attribute = |(name, ty): (&std::sync::Arc<str>, &Type)| {
-                (name.to_string(), complete(given.get(&**name).unwrap_or(&Json::Null), ty))
+                (name.to_string(), fill_omitted(given.get(&**name).unwrap_or(&Json::Null), ty))
             };
             Json::Object(object.attributes.iter().map(attribute).collect())
         }
         (Json::Array(items), Type::List(element) | Type::Set(element)) => {
-            Json::Array(items.iter().map(|item| complete(item, element)).collect())
+            Json::Array(items.iter().map(|item| fill_omitted(item, element)).collect())
         }
         (value, _) => value.clone(),
     }
 }
 
 fn null(ty: &Type) -> Option<pb::DynamicValue> {
-    crate::wire(&Value::null(ty.clone()))
+    crate::to_wire(&Value::null(ty.clone()))
 }
 
 /// A state as it is stored.
-fn stored(state: &Option<pb::DynamicValue>, ty: &Type) -> Option<pb::RawState> {
+fn to_raw_state(state: &Option<pb::DynamicValue>, ty: &Type) -> Option<pb::RawState> {
     let value = DynamicValue::MessagePack(state.as_ref()?.msgpack.clone()).decode(ty).unwrap();
     let json = json::to_json(&value, ty).unwrap().to_string();
     Some(pb::RawState { json: json.into(), ..Default::default() })
 }
 
-impl Walk {
-    async fn provider(&mut self, script: &Script) {
-        self.schema = ask!(self, "GetProviderSchema", get_provider_schema {});
-        self.identities = ask!(self, "GetResourceIdentitySchemas", get_resource_identity_schemas {});
-        ask!(self, "GetMetadata", get_metadata {});
-        ask!(self, "GetFunctions", get_functions {});
-        let ty = self.schema.provider.as_ref().map_or(Type::Dynamic, type_of);
-        let config = encoded(&script.provider, &ty);
-        ask!(self, "ValidateProviderConfig", validate_provider_config { config: config.clone() });
+impl ProcedureRunner {
+    async fn call_provider(&mut self, script: &CallPlan) {
+        self.schema = call!(self, "GetProviderSchema", get_provider_schema {});
+        self.identities = call!(self, "GetResourceIdentitySchemas", get_resource_identity_schemas {});
+        call!(self, "GetMetadata", get_metadata {});
+        call!(self, "GetFunctions", get_functions {});
+        let ty = self.schema.provider.as_ref().map_or(Type::Dynamic, schema_type);
+        let config = encode_value(&script.provider, &ty);
+        call!(self, "ValidateProviderConfig", validate_provider_config { config: config.clone() });
         let terraform_version = "1.14.0".to_owned();
-        ask!(self, "ConfigureProvider", configure_provider { terraform_version, config, client_capabilities: None });
+        call!(self, "ConfigureProvider", configure_provider { terraform_version, config, client_capabilities: None });
     }
 
-    async fn resource(&mut self, script: &Script) {
-        let (type_name, ty, config) = configured(&self.schema.resource_schemas, &script.resource);
+    async fn call_resource(&mut self, script: &CallPlan) {
+        let (type_name, ty, config) = component_config(&self.schema.resource_schemas, &script.resource);
         let name = || type_name.clone();
-        ask!(
+        call!(
             self,
             "ValidateResourceConfig",
             validate_resource_config { type_name: name(), config: config.clone(), client_capabilities: None }
         );
-        let planned = ask!(
+        let planned = call!(
             self,
             "PlanResourceChange",
             plan_resource_change {
@@ -184,7 +184,7 @@ impl Walk {
                 ..Default::default()
             }
         );
-        let applied = ask!(
+        let applied = call!(
             self,
             "ApplyResourceChange",
             apply_resource_change {
@@ -198,7 +198,7 @@ impl Walk {
             }
         );
         let (state, private, identity) = (applied.new_state, applied.private, applied.new_identity);
-        ask!(
+        call!(
             self,
             "ReadResource",
             read_resource {
@@ -210,27 +210,27 @@ impl Walk {
             }
         );
         let version = self.schema.resource_schemas.get(&type_name).map_or(0, |schema| schema.version);
-        let raw_state = stored(&state, &ty);
-        ask!(self, "UpgradeResourceState", upgrade_resource_state { type_name: name(), version, raw_state });
+        let raw_state = to_raw_state(&state, &ty);
+        call!(self, "UpgradeResourceState", upgrade_resource_state { type_name: name(), version, raw_state });
         let old = script.resource.as_ref().map(|(_, state)| state.to_string().into());
         let raw_state = old.map(|json| pb::RawState { json, ..Default::default() });
-        ask!(
+        call!(
             self,
             "UpgradeResourceState from version 0",
             upgrade_resource_state { type_name: name(), version: 0, raw_state }
         );
         let known = self.identities.identity_schemas.get(&type_name);
         let raw_identity = known.and_then(|schema| {
-            stored(&identity.as_ref().and_then(|identity| identity.identity_data.clone()), &identity_type_of(schema))
+            to_raw_state(&identity.as_ref().and_then(|identity| identity.identity_data.clone()), &identity_type(schema))
         });
         let version = known.map_or(0, |schema| schema.version);
-        ask!(self, "UpgradeResourceIdentity", upgrade_resource_identity { type_name: name(), version, raw_identity });
-        ask!(self, "GenerateResourceConfig", generate_resource_config { type_name: name(), state: state.clone() });
+        call!(self, "UpgradeResourceIdentity", upgrade_resource_identity { type_name: name(), version, raw_identity });
+        call!(self, "GenerateResourceConfig", generate_resource_config { type_name: name(), state: state.clone() });
         let id = script.import_id.to_owned();
-        ask!(self, "ImportResourceState", import_resource_state { type_name: name(), id, ..Default::default() });
+        call!(self, "ImportResourceState", import_resource_state { type_name: name(), id, ..Default::default() });
         let (source, moved) = script.moved.clone().unwrap_or_default();
         let source_state = Some(pb::RawState { json: moved.to_string().into(), ..Default::default() });
-        ask!(
+        call!(
             self,
             "MoveResourceState",
             move_resource_state {
@@ -252,7 +252,7 @@ impl Walk {
         private: Bytes,
         identity: Option<pb::ResourceIdentityData>,
     ) {
-        let planned = ask!(
+        let planned = call!(
             self,
             "PlanResourceChange of a deletion",
             plan_resource_change {
@@ -265,7 +265,7 @@ impl Walk {
                 ..Default::default()
             }
         );
-        ask!(
+        call!(
             self,
             "ApplyResourceChange of a deletion",
             apply_resource_change {
@@ -280,51 +280,54 @@ impl Walk {
         );
     }
 
-    async fn data_and_functions(&mut self, script: &Script) {
-        let (type_name, _, config) = configured(&self.schema.data_source_schemas, &script.data_source);
-        ask!(
+    async fn call_data_and_functions(&mut self, script: &CallPlan) {
+        let (type_name, _, config) = component_config(&self.schema.data_source_schemas, &script.data_source);
+        call!(
             self,
             "ValidateDataResourceConfig",
             validate_data_resource_config { type_name: type_name.clone(), config: config.clone() }
         );
-        ask!(self, "ReadDataSource", read_data_source { type_name, config, ..Default::default() });
+        call!(self, "ReadDataSource", read_data_source { type_name, config, ..Default::default() });
         let (name, arguments) = script.function.clone().unwrap_or_default();
-        let arguments = arguments.iter().flat_map(crate::wire).collect();
+        let arguments = arguments.iter().flat_map(crate::to_wire).collect();
         let request = pb::call_function::Request { name: name.to_owned(), arguments };
         let answer = self.client.call_function(request).await.map(|response| {
             let response = response.into_inner();
             let said = response.error.iter().map(|error| error.text.clone()).collect();
-            Answer { text: format!("{response:?}"), failed: response.error.is_some(), said }
+            CallResult { text: format!("{response:?}"), failed: response.error.is_some(), said }
         });
         self.answers.insert("CallFunction", answer);
     }
 
-    async fn ephemeral_resource(&mut self, script: &Script) {
+    async fn call_ephemeral_resource(&mut self, script: &CallPlan) {
         let schemas = &self.schema.ephemeral_resource_schemas;
-        let (type_name, _, config) = configured(schemas, &script.ephemeral_resource);
+        let (type_name, _, config) = component_config(schemas, &script.ephemeral_resource);
         let name = || type_name.clone();
-        ask!(
+        call!(
             self,
             "ValidateEphemeralResourceConfig",
             validate_ephemeral_resource_config { type_name: name(), config: config.clone() }
         );
-        let open = ask!(
+        let open = call!(
             self,
             "OpenEphemeralResource",
             open_ephemeral_resource { type_name: name(), config, client_capabilities: None }
         );
-        let renewed =
-            ask!(self, "RenewEphemeralResource", renew_ephemeral_resource { type_name: name(), private: open.private });
-        ask!(self, "CloseEphemeralResource", close_ephemeral_resource { type_name: name(), private: renewed.private });
+        let renewed = call!(
+            self,
+            "RenewEphemeralResource",
+            renew_ephemeral_resource { type_name: name(), private: open.private }
+        );
+        call!(self, "CloseEphemeralResource", close_ephemeral_resource { type_name: name(), private: renewed.private });
     }
 
-    async fn action(&mut self, script: &Script) {
+    async fn call_action(&mut self, script: &CallPlan) {
         let schemas = self.schema.action_schemas.iter();
         let schemas = schemas.filter_map(|(name, action)| Some((name.clone(), action.schema.clone()?))).collect();
-        let (action_type, _, config) = configured(&schemas, &script.action);
+        let (action_type, _, config) = component_config(&schemas, &script.action);
         let name = || action_type.clone();
-        ask!(self, "ValidateActionConfig", validate_action_config { action_type: name(), config: config.clone() });
-        ask!(
+        call!(self, "ValidateActionConfig", validate_action_config { action_type: name(), config: config.clone() });
+        call!(
             self,
             "PlanAction",
             plan_action { action_type: name(), config: config.clone(), client_capabilities: None }
@@ -335,12 +338,12 @@ impl Walk {
             Err(status) => Err(status),
         };
         let answer = events.map(|events| {
-            let mut answer = Answer { text: format!("{events:?}"), ..Answer::default() };
+            let mut answer = CallResult { text: format!("{events:?}"), ..CallResult::default() };
             for event in events.into_iter().filter_map(|event| event.r#type) {
                 match event {
                     Event::Progress(progress) => answer.said.push(progress.message),
                     Event::Completed(completed) => {
-                        let end = Answer::of(&(), &completed.diagnostics);
+                        let end = CallResult::new(&(), &completed.diagnostics);
                         answer.said.extend(end.said);
                         answer.failed = end.failed;
                     }
@@ -351,10 +354,10 @@ impl Walk {
         self.answers.insert("InvokeAction", answer);
     }
 
-    async fn list_resource(&mut self, script: &Script) {
-        let (type_name, _, config) = configured(&self.schema.list_resource_schemas, &script.list_resource);
-        let (include, limit) = (crate::wire(&Value::bool(true)), crate::wire(&Value::number(10)));
-        ask!(
+    async fn call_list_resource(&mut self, script: &CallPlan) {
+        let (type_name, _, config) = component_config(&self.schema.list_resource_schemas, &script.list_resource);
+        let (include, limit) = (crate::to_wire(&Value::bool(true)), crate::to_wire(&Value::number(10)));
+        call!(
             self,
             "ValidateListResourceConfig",
             validate_list_resource_config {
@@ -371,30 +374,30 @@ impl Walk {
         };
         let answer = events.map(|events| {
             let said: Vec<_> = events.iter().flat_map(|event| event.diagnostic.clone()).collect();
-            Answer::of(&events, &said)
+            CallResult::new(&events, &said)
         });
         self.answers.insert("ListResource", answer);
     }
 
-    async fn state_store(&mut self, script: &Script) {
-        let (type_name, _, config) = configured(&self.schema.state_store_schemas, &script.state_store);
+    async fn call_state_store(&mut self, script: &CallPlan) {
+        let (type_name, _, config) = component_config(&self.schema.state_store_schemas, &script.state_store);
         let name = || type_name.clone();
         let state_id = || "default".to_owned();
-        ask!(
+        call!(
             self,
             "ValidateStateStoreConfig",
             validate_state_store_config { type_name: name(), config: config.clone() }
         );
         let capabilities = Some(pb::StateStoreClientCapabilities { chunk_size: 4 });
-        ask!(self, "ConfigureStateStore", configure_state_store { type_name: name(), config, capabilities });
+        call!(self, "ConfigureStateStore", configure_state_store { type_name: name(), config, capabilities });
         let operation = "apply".to_owned();
-        let lock = ask!(self, "LockState", lock_state { type_name: name(), state_id: state_id(), operation });
+        let lock = call!(self, "LockState", lock_state { type_name: name(), state_id: state_id(), operation });
         self.write_state(&type_name).await;
         self.read_state(&type_name).await;
-        ask!(self, "GetStates", get_states { type_name: name() });
-        ask!(self, "DeleteState", delete_state { type_name: name(), state_id: state_id() });
+        call!(self, "GetStates", get_states { type_name: name() });
+        call!(self, "DeleteState", delete_state { type_name: name(), state_id: state_id() });
         let lock_id = lock.lock_id;
-        ask!(self, "UnlockState", unlock_state { type_name: name(), state_id: state_id(), lock_id });
+        call!(self, "UnlockState", unlock_state { type_name: name(), state_id: state_id(), lock_id });
     }
 
     async fn write_state(&mut self, type_name: &str) {
@@ -408,7 +411,7 @@ impl Walk {
         let chunks = stream::iter([chunk("abcd", 0, Some(meta)), chunk("ef", 4, None)]);
         let answer = self.client.write_state_bytes(chunks).await.map(|response| {
             let response = response.into_inner();
-            Answer::of(&response, &response.diagnostics)
+            CallResult::new(&response, &response.diagnostics)
         });
         self.answers.insert("WriteStateBytes", answer);
     }
@@ -422,7 +425,7 @@ impl Walk {
         };
         let answer = chunks.map(|chunks| {
             let said: Vec<_> = chunks.iter().flat_map(|chunk| chunk.diagnostics.clone()).collect();
-            Answer::of(&chunks, &said)
+            CallResult::new(&chunks, &said)
         });
         self.answers.insert("ReadStateBytes", answer);
     }
@@ -430,7 +433,7 @@ impl Walk {
     async fn stop(&mut self) {
         let answer = self.client.stop_provider(pb::stop_provider::Request {}).await.map(|response| {
             let error = response.into_inner().error;
-            Answer { text: error.clone(), failed: !error.is_empty(), said: vec![error] }
+            CallResult { text: error.clone(), failed: !error.is_empty(), said: vec![error] }
         });
         self.answers.insert("StopProvider", answer);
     }

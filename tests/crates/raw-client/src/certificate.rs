@@ -22,15 +22,15 @@ impl ClientCertificate {
     /// The certificate of the host that starts the plugin.
     pub const HOST: Self = Self { pem: include_str!("../certificates/host.pem"), key_byte: 1 };
     /// A certificate that the plugin does not know.
-    pub const STRANGER: Self = Self { pem: include_str!("../certificates/stranger.pem"), key_byte: 2 };
+    pub const UNTRUSTED: Self = Self { pem: include_str!("../certificates/stranger.pem"), key_byte: 2 };
     /// The host's certificate with the wrong private key.
-    pub const IMPOSTOR: Self = Self { key_byte: 2, ..Self::HOST };
+    pub const WRONG_KEY: Self = Self { key_byte: 2, ..Self::HOST };
 
     /// A client that trusts `server` and presents this certificate.
     pub(crate) fn config(self, server: CertificateDer<'static>) -> ClientConfig {
         let certificate = CertificateDer::from_pem_slice(self.pem.as_bytes()).unwrap();
         let key = CertifiedKey::new(vec![certificate], Arc::new(self));
-        crate::trusting(server).with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key)))
+        crate::client_config_builder(server).with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key)))
     }
 }
 

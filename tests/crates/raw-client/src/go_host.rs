@@ -10,10 +10,10 @@ use serde_json::Value as Json;
 use tokio::process::Command;
 use tokio::sync::Mutex;
 
-use crate::soon;
+use crate::with_timeout;
 
 /// The build timeout, which allows for module downloads.
-const BUILD_LIMIT: Duration = Duration::from_secs(600);
+const BUILD_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Builds the host as `program`, unless this process has done so already.
 async fn build(program: &Path) {
@@ -29,18 +29,18 @@ async fn build(program: &Path) {
         .arg(".")
         .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/go-client"))
         .kill_on_drop(true);
-    let output = tokio::time::timeout(BUILD_LIMIT, build.output()).await.expect("the build takes too long");
+    let output = tokio::time::timeout(BUILD_TIMEOUT, build.output()).await.expect("the build takes too long");
     let output = output.expect("go must be on PATH for these tests");
     assert!(output.status.success(), "go build:\n{}", String::from_utf8_lossy(&output.stderr));
     built.insert(program.to_owned());
 }
 
 /// Builds the host as `program`, runs it in `folder` and returns the responses by procedure. Its `-help` lists the arguments.
-pub async fn answers(program: &Path, arguments: &[&str], folder: &Path) -> Json {
+pub async fn collect_responses(program: &Path, arguments: &[&str], folder: &Path) -> Json {
     build(program).await;
     let mut run = Command::new(program);
     run.args(arguments).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
-    let output = soon("the Go host", run.output()).await.unwrap();
+    let output = with_timeout("the Go host", run.output()).await.unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     serde_json::from_slice(&output.stdout).unwrap()
 }

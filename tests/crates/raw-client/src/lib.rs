@@ -1,4 +1,4 @@
-//! A minimal go-plugin host for tests. It starts a plugin with mutual TLS and makes raw gRPC calls; [`every_procedure`] makes
+//! A minimal go-plugin host for tests. It starts a plugin with mutual TLS and makes raw gRPC calls; [`call_every_procedure`] makes
 //! all of them. This crate also contains the test providers and the tests of the Terraform protocol server.
 //!
 //! Every failure panics.
@@ -33,22 +33,24 @@ use tokio_rustls::TlsConnector;
 use tonic::codegen::{Service, http};
 use tonic::transport::{Channel, Endpoint};
 
-pub use calls::{Answer, Answers, Script, every_procedure};
+pub use calls::{CallPlan, CallResult, CallResults, call_every_procedure};
 pub use certificate::ClientCertificate;
 
 /// The magic cookie that Terraform sets.
-pub const COOKIE: (&str, &str) =
+pub const MAGIC_COOKIE: (&str, &str) =
     ("TF_PLUGIN_MAGIC_COOKIE", "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2");
 
 /// The timeout of each operation.
-pub const LIMIT: Duration = Duration::from_secs(30);
+pub const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Awaits `work`, and panics on timeout.
-pub async fn soon<T>(what: &str, work: impl Future<Output = T>) -> T {
-    tokio::time::timeout(LIMIT, work).await.unwrap_or_else(|_| panic!("{what}: not within {LIMIT:?}"))
+pub async fn with_timeout<T>(what: &str, work: impl Future<Output = T>) -> T {
+    tokio::time::timeout(TIMEOUT, work).await.unwrap_or_else(|_| panic!("{what}: not within {TIMEOUT:?}"))
 }
 
-fn trusting(server: CertificateDer<'static>) -> rustls::ConfigBuilder<ClientConfig, rustls::client::WantsClientCert> {
+fn client_config_builder(
+    server: CertificateDer<'static>,
+) -> rustls::ConfigBuilder<ClientConfig, rustls::client::WantsClientCert> {
     let mut roots = RootCertStore::empty();
     roots.add(server).unwrap();
     ClientConfig::builder_with_provider(denobridge_tls::provider())
@@ -97,7 +99,7 @@ impl Plugin {
         command.process_group(0);
         let mut child = command
             .env_clear()
-            .env(COOKIE.0, COOKIE.1)
+            .env(MAGIC_COOKIE.0, MAGIC_COOKIE.1)
             .env("PLUGIN_PROTOCOL_VERSIONS", "5,6")
             .envs(variables.iter().copied())
             .stdout(Stdio::piped())
@@ -108,9 +110,9 @@ impl Plugin {
         let mut stdout = BufReader::new(child.stdout.take().unwrap());
         let mut stderr = BufReader::new(child.stderr.take().unwrap());
         let mut line = String::new();
-        if soon("the handshake", stdout.read_line(&mut line)).await.unwrap() == 0 {
+        if with_timeout("the handshake", stdout.read_line(&mut line)).await.unwrap() == 0 {
             let mut said = String::new();
-            soon("why there is no handshake", stderr.read_to_string(&mut said)).await.unwrap();
+            with_timeout("why there is no handshake", stderr.read_to_string(&mut said)).await.unwrap();
             panic!("{program} has ended without a handshake: {said}");
         }
         let fields = line.trim_end().split('|').map(str::to_owned).collect();
@@ -137,13 +139,13 @@ impl Plugin {
             let server = self.server_certificate();
             let mut config = match shown {
                 Some(certificate) => certificate.config(server),
-                None => trusting(server).with_no_client_auth(),
+                None => client_config_builder(server).with_no_client_auth(),
             };
             config.alpn_protocols = vec![b"h2".to_vec()];
             TlsConnector::from(Arc::new(config))
         });
         let connector = Connector { socket: self.socket(), tls };
-        soon("connecting", Endpoint::from_static("http://localhost").connect_with_connector(connector)).await
+        with_timeout("connecting", Endpoint::from_static("http://localhost").connect_with_connector(connector)).await
     }
 
     /// The provider service, with go-plugin's limits.
@@ -152,7 +154,7 @@ impl Plugin {
     }
 
     /// Waits for a line of standard error that has this text.
-    pub async fn stderr_line_with(&mut self, text: &str) -> String {
+    pub async fn wait_for_stderr_line(&mut self, text: &str) -> String {
         let mut line = String::new();
         while !line.contains(text) {
             line.clear();
@@ -171,8 +173,8 @@ impl Plugin {
     pub async fn output_to_end(mut self) -> (String, String) {
         drop(self.child.start_kill());
         let (mut stdout, mut stderr) = (String::new(), String::new());
-        soon("standard output", self.stdout.read_to_string(&mut stdout)).await.unwrap();
-        soon("standard error", self.stderr.read_to_string(&mut stderr)).await.unwrap();
+        with_timeout("standard output", self.stdout.read_to_string(&mut stdout)).await.unwrap();
+        with_timeout("standard error", self.stderr.read_to_string(&mut stderr)).await.unwrap();
         (stdout, stderr)
     }
 }
@@ -230,18 +232,18 @@ impl Service<http::Uri> for Connector {
 }
 
 /// A value on the wire.
-pub fn wire(value: &Value) -> Option<pb::DynamicValue> {
+pub fn to_wire(value: &Value) -> Option<pb::DynamicValue> {
     let msgpack = DynamicValue::from(value.clone()).to_msgpack(&value.ty()).unwrap();
     Some(pb::DynamicValue { msgpack, json: Default::default() })
 }
 
 /// A value from the wire.
-pub fn value(wire: Option<pb::DynamicValue>, ty: &Type) -> Value {
+pub fn from_wire(wire: Option<pb::DynamicValue>, ty: &Type) -> Value {
     DynamicValue::MessagePack(wire.unwrap().msgpack).decode(ty).unwrap()
 }
 
 /// Severity, summary and detail of each message.
-pub fn texts(diagnostics: &[pb::Diagnostic]) -> Vec<(&'static str, &str, &str)> {
+pub fn diagnostic_texts(diagnostics: &[pb::Diagnostic]) -> Vec<(&'static str, &str, &str)> {
     diagnostics
         .iter()
         .map(|said| (said.severity().as_str_name(), said.summary.as_str(), said.detail.as_str()))

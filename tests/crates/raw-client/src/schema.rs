@@ -7,16 +7,18 @@ use denobridge_terraform::proto::tfplugin6::schema::{Attribute, Block, NestedBlo
 use denobridge_terraform::proto::tfplugin6::{ResourceIdentitySchema, Schema};
 
 /// The type of a component's values.
-pub fn type_of(schema: &Schema) -> Type {
+pub fn schema_type(schema: &Schema) -> Type {
     block_type(schema.block.as_ref().unwrap())
 }
 
 /// The type of a resource's identities.
-pub fn identity_type_of(schema: &ResourceIdentitySchema) -> Type {
-    Type::object(schema.identity_attributes.iter().map(|attribute| (attribute.name.as_str(), plain(&attribute.r#type))))
+pub fn identity_type(schema: &ResourceIdentitySchema) -> Type {
+    Type::object(
+        schema.identity_attributes.iter().map(|attribute| (attribute.name.as_str(), parse_type(&attribute.r#type))),
+    )
 }
 
-fn plain(json: &[u8]) -> Type {
+fn parse_type(json: &[u8]) -> Type {
     type_json::decode(json).unwrap()
 }
 
@@ -29,7 +31,7 @@ fn block_type(block: &Block) -> Type {
 fn attribute_type(attribute: &Attribute) -> Type {
     match &attribute.nested_type {
         Some(nested) => object_type(nested),
-        None => plain(&attribute.r#type),
+        None => parse_type(&attribute.r#type),
     }
 }
 

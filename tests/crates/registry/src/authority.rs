@@ -15,7 +15,7 @@ pub struct Authority {
 }
 
 /// The server names: the real ones, and one that only a proxy resolves.
-const NAMES: [&str; 3] = ["localhost", "127.0.0.1", "registry.example"];
+const SERVER_NAMES: [&str; 3] = ["localhost", "127.0.0.1", "registry.example"];
 
 impl Default for Authority {
     fn default() -> Self {
@@ -40,7 +40,7 @@ impl Authority {
     /// Generates a self-signed server certificate that is also marked as an authority, as `openssl req -x509` does.
     #[must_use]
     pub fn self_signed() -> Self {
-        let mut params = CertificateParams::new(NAMES.map(str::to_owned)).unwrap();
+        let mut params = CertificateParams::new(SERVER_NAMES.map(str::to_owned)).unwrap();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = KeyPair::generate().unwrap();
         let certificate = params.self_signed(&key).unwrap();
@@ -53,12 +53,12 @@ impl Authority {
         &self.pem
     }
 
-    pub(crate) fn server(&self) -> Arc<ServerConfig> {
+    pub(crate) fn server_config(&self) -> Arc<ServerConfig> {
         let (certificate, key) = match &self.own {
             Some(certificate) => (certificate.clone(), self.issuer.key().serialize_der()),
             None => {
                 let key = KeyPair::generate().unwrap();
-                let params = CertificateParams::new(NAMES.map(str::to_owned)).unwrap();
+                let params = CertificateParams::new(SERVER_NAMES.map(str::to_owned)).unwrap();
                 (params.signed_by(&key, &self.issuer).unwrap().into(), key.serialize_der())
             }
         };

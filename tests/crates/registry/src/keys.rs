@@ -19,7 +19,7 @@ pub struct SigningKey {
 }
 
 /// In 2020.
-const LONG_AGO: u32 = 1_600_000_000;
+const CREATION_TIME: u32 = 1_600_000_000;
 const DAY: u32 = 24 * 60 * 60;
 
 impl Default for SigningKey {
@@ -33,21 +33,21 @@ impl SigningKey {
     /// A valid key.
     #[must_use]
     pub fn new() -> Self {
-        Self::made(true, false)
+        Self::generate(true, false)
     }
 
     /// A key that signs with a subkey.
     #[must_use]
     pub fn with_subkey() -> Self {
-        Self::made(false, true)
+        Self::generate(false, true)
     }
 
     /// A certification-only key that signs anyway.
     #[must_use]
-    pub fn not_for_signing() -> Self {
+    pub fn certification_only() -> Self {
         let mut flags = KeyFlags::default();
         flags.set_certify(true);
-        Self::made(true, false).saying(vec![SubpacketData::KeyFlags(flags)])
+        Self::generate(true, false).with_self_signature(vec![SubpacketData::KeyFlags(flags)])
     }
 
     /// An expired key.
@@ -56,7 +56,7 @@ impl SigningKey {
         let mut flags = KeyFlags::default();
         flags.set_sign(true);
         let end = SubpacketData::KeyExpirationTime(Duration::from_secs(DAY));
-        Self::made(true, false).saying(vec![SubpacketData::KeyFlags(flags), end])
+        Self::generate(true, false).with_self_signature(vec![SubpacketData::KeyFlags(flags), end])
     }
 
     /// A revoked key.
@@ -64,7 +64,7 @@ impl SigningKey {
     pub fn revoked() -> Self {
         let mut key = Self::new();
         let primary = &key.secret.primary_key;
-        let config = config(SignatureType::KeyRevocation, primary, Vec::new());
+        let config = signature_config(SignatureType::KeyRevocation, primary, Vec::new());
         let revocation = config.sign_key(primary, &Password::empty(), &key.public.primary_key).unwrap();
         key.public.details.revocation_signatures.push(revocation);
         key
@@ -73,28 +73,28 @@ impl SigningKey {
     /// An RSA key, as most publishers use.
     #[must_use]
     pub fn rsa() -> Self {
-        Self::of_kind(KeyType::Rsa(2048), true, false)
+        Self::generate_with_type(KeyType::Rsa(2048), true, false)
     }
 
     /// Signs with SHA-1. Requires an RSA key.
     #[must_use]
-    pub fn signing_by_sha1(mut self) -> Self {
+    pub fn with_sha1(mut self) -> Self {
         self.hash = HashAlgorithm::Sha1;
         self
     }
 
-    fn made(signs: bool, with_subkey: bool) -> Self {
-        Self::of_kind(KeyType::Ed25519Legacy, signs, with_subkey)
+    fn generate(signs: bool, with_subkey: bool) -> Self {
+        Self::generate_with_type(KeyType::Ed25519Legacy, signs, with_subkey)
     }
 
-    fn of_kind(kind: KeyType, signs: bool, with_subkey: bool) -> Self {
+    fn generate_with_type(kind: KeyType, signs: bool, with_subkey: bool) -> Self {
         let mut builder = SecretKeyParamsBuilder::default();
         builder
             .version(KeyVersion::V4)
             .key_type(kind)
             .can_certify(true)
             .can_sign(signs)
-            .created_at(Timestamp::from_secs(LONG_AGO))
+            .created_at(Timestamp::from_secs(CREATION_TIME))
             .primary_user_id("Ada <ada@example.com>".to_owned());
         if with_subkey {
             let mut subkey = SubkeyParamsBuilder::default();
@@ -107,10 +107,10 @@ impl SigningKey {
     }
 
     /// Replaces the key's self-signature.
-    fn saying(mut self, what: Vec<SubpacketData>) -> Self {
+    fn with_self_signature(mut self, what: Vec<SubpacketData>) -> Self {
         let primary = &self.secret.primary_key;
         let id = self.public.details.users[0].id.clone();
-        let config = config(SignatureType::CertPositive, primary, what);
+        let config = signature_config(SignatureType::CertPositive, primary, what);
         let (public, password) = (&self.public.primary_key, Password::empty());
         let said = config.sign_certification(primary, public, &password, Tag::UserId, &id).unwrap();
         self.public.details.users = vec![SignedUser::new(id, vec![said])];
@@ -119,7 +119,7 @@ impl SigningKey {
 
     /// The ASCII-armored public key, as registries publish it.
     #[must_use]
-    pub fn public(&self) -> String {
+    pub fn armored_public_key(&self) -> String {
         self.public.to_armored_string(ArmorOptions::default()).unwrap()
     }
 
@@ -147,10 +147,10 @@ impl SigningKey {
     }
 }
 
-fn config(typ: SignatureType, key: &pgp::packet::SecretKey, what: Vec<SubpacketData>) -> SignatureConfig {
+fn signature_config(typ: SignatureType, key: &pgp::packet::SecretKey, what: Vec<SubpacketData>) -> SignatureConfig {
     let mut config = SignatureConfig::v4(typ, key.algorithm(), HashAlgorithm::Sha256);
     let who = [
-        SubpacketData::SignatureCreationTime(Timestamp::from_secs(LONG_AGO)),
+        SubpacketData::SignatureCreationTime(Timestamp::from_secs(CREATION_TIME)),
         SubpacketData::IssuerFingerprint(key.fingerprint()),
     ];
     config.hashed_subpackets = who.into_iter().chain(what).filter_map(|data| Subpacket::regular(data).ok()).collect();

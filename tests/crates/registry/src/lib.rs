@@ -23,7 +23,7 @@ mod registry;
 mod server;
 
 pub use authority::Authority;
-pub use denobridge_test_support::{tool, write_executable};
+pub use denobridge_test_support::{find_tool, write_executable};
 pub use keys::SigningKey;
 pub use oci::{OciAuth, OciRegistry};
 pub use package::{Package, platform};

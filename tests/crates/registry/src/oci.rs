@@ -10,19 +10,19 @@ use crate::package::Package;
 use crate::registry::sha256;
 use crate::server::{Reply, Request, Server};
 
-const INDEX: &str = "application/vnd.oci.image.index.v1+json";
-const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
+const INDEX_MEDIA_TYPE: &str = "application/vnd.oci.image.index.v1+json";
+const MANIFEST_MEDIA_TYPE: &str = "application/vnd.oci.image.manifest.v1+json";
 const TARGET: &str = "application/vnd.opentofu.provider-target";
 
 /// `ada:hunter2`.
-const BASIC: &str = "Basic YWRhOmh1bnRlcjI=";
+const BASIC_CREDENTIALS: &str = "Basic YWRhOmh1bnRlcjI=";
 
 /// How the registry authenticates clients. The valid user is `ada` with the password `hunter2`, and the valid token is
 /// `issued`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OciAuth {
     /// Requires nothing.
-    Open,
+    Anonymous,
     /// Requires the password with each request.
     Basic,
     /// Requires a token, which anyone can request.
@@ -67,12 +67,12 @@ fn authenticate(auth: OciAuth, request: &Request, url: &str, name: &str) -> Opti
     if let Some(query) = request.path.strip_prefix("/token?") {
         let query = query.replace("%3A", ":").replace("%2F", "/");
         let is_scoped = query.contains("service=tests") && query.contains(&format!("scope=repository:{name}:pull"));
-        let is_allowed = is_scoped && (auth == OciAuth::PublicToken || sent == Some(BASIC));
+        let is_allowed = is_scoped && (auth == OciAuth::PublicToken || sent == Some(BASIC_CREDENTIALS));
         return Some(if is_allowed { Reply::json(&json!({ "token": "issued" })) } else { Reply::status(401) });
     }
     let (expected, challenge) = match auth {
-        OciAuth::Open => return None,
-        OciAuth::Basic => (BASIC, r#"Basic realm="tests""#.to_owned()),
+        OciAuth::Anonymous => return None,
+        OciAuth::Basic => (BASIC_CREDENTIALS, r#"Basic realm="tests""#.to_owned()),
         _ => ("Bearer issued", format!(r#"Bearer realm="{url}/token",service="tests",scope="repository:{name}:pull""#)),
     };
     (sent != Some(expected)).then(|| Reply::status(401).header("WWW-Authenticate", &challenge))
@@ -88,11 +88,12 @@ fn routes(name: &str, packages: &[Package], storage: &str) -> BTreeMap<String, R
             json!({ "mediaType": "text/plain", "digest": digest(b""), "size": 0 }),
             json!({ "mediaType": "archive/zip", "digest": blob, "size": archive.len() }),
         ];
-        let reply =
-            manifest(&json!({ "schemaVersion": 2, "mediaType": MANIFEST, "artifactType": TARGET, "layers": layers }));
+        let reply = manifest(
+            &json!({ "schemaVersion": 2, "mediaType": MANIFEST_MEDIA_TYPE, "artifactType": TARGET, "layers": layers }),
+        );
         for (os, architecture) in package.platforms.iter().filter_map(|platform| platform.split_once('_')) {
             tags.entry(package.version.replace('+', "_")).or_default().push(json!({
-                "mediaType": MANIFEST,
+                "mediaType": MANIFEST_MEDIA_TYPE,
                 "artifactType": TARGET,
                 "digest": digest(&reply.body),
                 "size": reply.body.len(),
@@ -106,7 +107,7 @@ fn routes(name: &str, packages: &[Package], storage: &str) -> BTreeMap<String, R
     for (tag, manifests) in tags {
         let artifact = "application/vnd.opentofu.provider";
         let index = manifest(
-            &json!({ "schemaVersion": 2, "mediaType": INDEX, "artifactType": artifact, "manifests": manifests }),
+            &json!({ "schemaVersion": 2, "mediaType": INDEX_MEDIA_TYPE, "artifactType": artifact, "manifests": manifests }),
         );
         routes.insert(format!("manifests/{}", digest(&index.body)), index.clone());
         routes.insert(format!("manifests/{tag}"), index);

@@ -87,7 +87,7 @@ impl Package {
 
     /// Replaces a name in the finished archive with one of the same length, which may be a duplicate or not UTF-8.
     #[must_use]
-    pub fn renaming(mut self, from: &[u8], to: &[u8]) -> Self {
+    pub fn rename_entry(mut self, from: &[u8], to: &[u8]) -> Self {
         self.renamed.push((from.to_vec(), to.to_vec()));
         self
     }
@@ -108,7 +108,7 @@ impl Package {
 
     /// Sets the plugin protocol versions.
     #[must_use]
-    pub fn speaking(mut self, protocols: &[&str]) -> Self {
+    pub fn with_protocols(mut self, protocols: &[&str]) -> Self {
         self.protocols = protocols.iter().map(|protocol| (*protocol).to_owned()).collect();
         self
     }

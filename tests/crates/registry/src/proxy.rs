@@ -14,7 +14,7 @@ use crate::server::splice;
 const SOCKS_5: u8 = 5;
 
 /// The SOCKS address type for domain names.
-const SOCKS_NAME: u8 = 3;
+const SOCKS_DOMAIN_NAME: u8 = 3;
 
 /// A proxy that runs until dropped.
 pub struct Proxy {
@@ -51,7 +51,7 @@ impl Proxy {
 
     /// The requested hosts and ports.
     #[must_use]
-    pub fn asked(&self) -> Vec<String> {
+    pub fn requested_hosts(&self) -> Vec<String> {
         self.asked.lock().clone()
     }
 }
@@ -66,8 +66,8 @@ impl Drop for Proxy {
 async fn connect(mut stream: TcpStream, to: SocketAddr, asked: Arc<Mutex<Vec<String>>>) {
     let mut first = [0];
     let greeted = match stream.peek(&mut first).await {
-        Ok(_) if first == [SOCKS_5] => socks(&mut stream).await,
-        _ => http(&mut stream).await,
+        Ok(_) if first == [SOCKS_5] => socks_handshake(&mut stream).await,
+        _ => http_handshake(&mut stream).await,
     };
     // Drop connections without a destination.
     let Ok(host) = greeted else { return };
@@ -76,7 +76,7 @@ async fn connect(mut stream: TcpStream, to: SocketAddr, asked: Arc<Mutex<Vec<Str
 }
 
 /// `CONNECT HOST:PORT`.
-async fn http(stream: &mut TcpStream) -> io::Result<String> {
+async fn http_handshake(stream: &mut TcpStream) -> io::Result<String> {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         head.push(stream.read_u8().await?);
@@ -86,7 +86,7 @@ async fn http(stream: &mut TcpStream) -> io::Result<String> {
 }
 
 /// The greeting, and a request for a name (RFC 1928); an address instead of a name is refused.
-async fn socks(stream: &mut TcpStream) -> io::Result<String> {
+async fn socks_handshake(stream: &mut TcpStream) -> io::Result<String> {
     let mut greeting = [0; 2];
     stream.read_exact(&mut greeting).await?;
     stream.read_exact(&mut vec![0; usize::from(greeting[1])]).await?;
@@ -94,7 +94,7 @@ async fn socks(stream: &mut TcpStream) -> io::Result<String> {
     stream.write_all(&[SOCKS_5, 0]).await?;
     let mut request = [0; 4];
     stream.read_exact(&mut request).await?;
-    let [_, _, _, SOCKS_NAME] = request else { return Err(io::ErrorKind::Unsupported.into()) };
+    let [_, _, _, SOCKS_DOMAIN_NAME] = request else { return Err(io::ErrorKind::Unsupported.into()) };
     let mut name = vec![0; usize::from(stream.read_u8().await?)];
     stream.read_exact(&mut name).await?;
     let port = stream.read_u16().await?;

@@ -45,7 +45,7 @@ impl Registry {
         let server = Server::start(authority, move |request| {
             let published = own.0.lock();
             let files = own.1.lock();
-            answer(request, &published, &files)
+            handle_request(request, &published, &files)
         });
         Self { server: server.await, published, files }
     }
@@ -58,7 +58,7 @@ impl Registry {
 
     /// The network mirror URL.
     #[must_use]
-    pub fn mirror(&self) -> String {
+    pub fn mirror_url(&self) -> String {
         format!("{}/mirror/", self.server.url())
     }
 
@@ -91,12 +91,12 @@ impl Registry {
             }
         }
         let Some(package) = packages.first() else { return };
-        let name = list_name(package);
+        let name = checksums_name(package);
         if let Some(signer) = signer {
             files.insert(format!("{name}.sig"), signer.sign(list.as_bytes()));
         }
         files.insert(name, list.into_bytes());
-        let keys = announced.iter().map(|key| key.public()).collect();
+        let keys = announced.iter().map(|key| key.armored_public_key()).collect();
         let version = Version { package: package.clone(), keys, sums };
         let key = format!("{}/{}/{}", package.namespace, package.provider_type, package.version);
         self.published.lock().insert(key, version);
@@ -109,12 +109,12 @@ impl Registry {
 
     /// The number of archive requests.
     #[must_use]
-    pub fn downloads(&self) -> usize {
-        self.server.asked().iter().filter(|request| request.path.ends_with(".zip")).count()
+    pub fn download_count(&self) -> usize {
+        self.server.requests().iter().filter(|request| request.path.ends_with(".zip")).count()
     }
 }
 
-fn list_name(package: &Package) -> String {
+fn checksums_name(package: &Package) -> String {
     format!("terraform-provider-{}_{}_SHA256SUMS", package.provider_type, package.version)
 }
 
@@ -122,7 +122,11 @@ pub(crate) fn sha256(bytes: &[u8]) -> String {
     hex::encode(Sha256::digest(bytes))
 }
 
-fn answer(request: &Request, published: &BTreeMap<String, Version>, files: &BTreeMap<String, Vec<u8>>) -> Reply {
+fn handle_request(
+    request: &Request,
+    published: &BTreeMap<String, Version>,
+    files: &BTreeMap<String, Vec<u8>>,
+) -> Reply {
     let parts: Vec<&str> = request.path.trim_start_matches('/').split('/').collect();
     let of_provider = |namespace: &str, provider_type: &str| {
         let of = move |version: &&Version| {
@@ -166,7 +170,7 @@ fn metadata(version: &Version, system: &str, architecture: &str) -> Option<Value
     let package = &version.package;
     let platform = format!("{system}_{architecture}");
     let sum = version.sums.get(&platform)?;
-    let (archive, list) = (package.archive_name(&platform), list_name(package));
+    let (archive, list) = (package.archive_name(&platform), checksums_name(package));
     let keys: Vec<_> = version.keys.iter().map(|key| json!({ "ascii_armor": key })).collect();
     Some(json!({
         "protocols": package.protocols,

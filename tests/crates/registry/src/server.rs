@@ -72,22 +72,22 @@ impl Reply {
 #[derive(Clone, Debug)]
 pub enum Fault {
     /// Returns this response instead.
-    Instead(Reply),
+    Respond(Reply),
     /// It sends half the body and closes the connection.
-    Half,
+    Truncate,
     /// Delays the response.
-    Slow(Duration),
+    Delay(Duration),
     /// Returns this response a number of times, then recovers.
-    Times(usize, Reply),
+    RespondTimes(usize, Reply),
     /// Sends the body in this many parts, and pauses before each.
     Trickle(usize, Duration),
     /// Returns 401 unless the request has exactly this `Authorization` header, or none for `None`.
-    Demand(Option<String>),
+    RequireAuth(Option<String>),
     /// Changes the response.
     Rewrite(fn(Reply) -> Reply),
 }
 
-type Answer = dyn Fn(&Request) -> Reply + Send + Sync;
+type Handler = dyn Fn(&Request) -> Reply + Send + Sync;
 
 #[derive(Default)]
 struct Shared {
@@ -113,8 +113,8 @@ impl Server {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let shared = Arc::<Shared>::default();
-        let (kept, answer): (_, Arc<Answer>) = (Arc::clone(&shared), Arc::new(answer));
-        let acceptor = TlsAcceptor::from(authority.server());
+        let (kept, answer): (_, Arc<Handler>) = (Arc::clone(&shared), Arc::new(answer));
+        let acceptor = TlsAcceptor::from(authority.server_config());
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let (acceptor, kept, answer) = (acceptor.clone(), Arc::clone(&kept), Arc::clone(&answer));
@@ -149,17 +149,17 @@ impl Server {
 
     /// The requests received so far.
     #[must_use]
-    pub fn asked(&self) -> Vec<Request> {
+    pub fn requests(&self) -> Vec<Request> {
         self.shared.asked.lock().clone()
     }
 
     /// Injects a fault for paths that contain a substring.
-    pub fn fault(&self, path_part: &str, fault: Fault) {
+    pub fn inject_fault(&self, path_part: &str, fault: Fault) {
         self.shared.faults.lock().push((path_part.to_owned(), fault));
     }
 
     /// Clears all faults.
-    pub fn recover(&self) {
+    pub fn clear_faults(&self) {
         self.shared.faults.lock().clear();
     }
 }
@@ -170,20 +170,20 @@ impl Drop for Server {
     }
 }
 
-async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, answer: &Answer) -> std::io::Result<()> {
+async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, answer: &Handler) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
-    let request = read(&mut stream).await?;
+    let request = read_request(&mut stream).await?;
     shared.asked.lock().push(request.clone());
     let (mut reply, mut sent) = (answer(&request), None);
     let (mut parts, mut pause) = (1, Duration::ZERO);
     match take_fault(shared, &request) {
-        Some(Fault::Instead(instead)) | Some(Fault::Times(_, instead)) => reply = instead,
-        Some(Fault::Half) => sent = Some(reply.body.len() / 2),
-        Some(Fault::Slow(time)) => tokio::time::sleep(time).await,
+        Some(Fault::Respond(instead)) | Some(Fault::RespondTimes(_, instead)) => reply = instead,
+        Some(Fault::Truncate) => sent = Some(reply.body.len() / 2),
+        Some(Fault::Delay(time)) => tokio::time::sleep(time).await,
         Some(Fault::Trickle(count, time)) => (parts, pause) = (count, time),
-        Some(Fault::Demand(header)) if header != request.authorization => reply = Reply::status(401),
+        Some(Fault::RequireAuth(header)) if header != request.authorization => reply = Reply::status(401),
         Some(Fault::Rewrite(rewrite)) => reply = rewrite(reply),
-        Some(Fault::Demand(_)) | None => {}
+        Some(Fault::RequireAuth(_)) | None => {}
     }
     let mut head =
         format!("HTTP/1.1 {} -\r\nContent-Length: {}\r\nConnection: close\r\n", reply.status, reply.body.len());
@@ -207,8 +207,8 @@ fn take_fault(shared: &Shared, request: &Request) -> Option<Fault> {
     let mut faults = shared.faults.lock();
     let (_, fault) = faults.iter_mut().rev().find(|(part, _)| request.path.contains(part.as_str()))?;
     match fault {
-        Fault::Times(0, _) => None,
-        Fault::Times(left, _) => {
+        Fault::RespondTimes(0, _) => None,
+        Fault::RespondTimes(left, _) => {
             *left -= 1;
             Some(fault.clone())
         }
@@ -216,7 +216,7 @@ fn take_fault(shared: &Shared, request: &Request) -> Option<Fault> {
     }
 }
 
-async fn read(stream: &mut (impl AsyncBufRead + Unpin)) -> std::io::Result<Request> {
+async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> std::io::Result<Request> {
     let mut line = String::new();
     stream.read_line(&mut line).await?;
     let mut request = Request { path: line.split(' ').nth(1).unwrap_or_default().to_owned(), ..Request::default() };

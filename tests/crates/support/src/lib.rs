@@ -12,11 +12,11 @@ pub use executable::write_executable;
 pub use files::{copy, link};
 
 /// The tools whose version is not pinned, so that an installation on PATH is acceptable.
-const UNPINNED: [&str; 2] = ["deno", "pulumi"];
+const UNPINNED_TOOLS: [&str; 2] = ["deno", "pulumi"];
 
 /// The root of the repository.
 #[must_use]
-pub fn project() -> &'static Path {
+pub fn project_root() -> &'static Path {
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR"));
     manifest.ancestors().nth(3).unwrap_or(manifest)
 }
@@ -26,15 +26,15 @@ pub fn project() -> &'static Path {
 ///
 /// # Errors
 /// The tool is not installed.
-pub fn tool(name: &str, variable: &str) -> Result<PathBuf> {
+pub fn find_tool(name: &str, variable: &str) -> Result<PathBuf> {
     if let Some(path) = env::var_os(variable) {
         return Ok(PathBuf::from(path));
     }
     let folders = env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map(PathBuf::from).into_iter();
     folders
-        .chain([project().join(".tools/bin")])
+        .chain([project_root().join(".tools/bin")])
         .map(|folder| folder.join(name))
-        .chain(UNPINNED.contains(&name).then(|| name.into()))
+        .chain(UNPINNED_TOOLS.contains(&name).then(|| name.into()))
         .find_map(|candidate| which::which(candidate).ok())
         .with_context(|| format!("`{name}` is not installed\nhint: run `cargo xtask tools`, or set {variable}"))
 }
@@ -46,5 +46,5 @@ pub fn tool(name: &str, variable: &str) -> Result<PathBuf> {
 #[must_use]
 #[expect(clippy::panic, reason = "a missing tool fails the test")]
 pub fn deno() -> PathBuf {
-    tool("deno", "DENOBRIDGE_TEST_DENO").unwrap_or_else(|error| panic!("{error}"))
+    find_tool("deno", "DENOBRIDGE_TEST_DENO").unwrap_or_else(|error| panic!("{error}"))
 }

@@ -7,10 +7,10 @@ use anyhow::{Context, Result};
 
 use super::Errors;
 use crate::languages::packages::Package;
-use crate::languages::{Language, Workshop};
+use crate::languages::{Language, Workspace};
 use crate::process;
 
-pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     println!("checking Go …");
     let mut errors = Errors::new();
     for package in packages {
@@ -27,7 +27,7 @@ pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Pac
 }
 
 /// Copies the versions and checksums from `tests/languages/go/`, because the generated module has neither.
-pub fn pin(workshop: &Workshop<'_>, folder: &Path) -> Result<()> {
+pub fn pin(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
     let pinned = workshop.project.path("tests/languages/go");
     let read =
         |path: &Path| std::fs::read_to_string(path).with_context(|| format!("failed to read {}", path.display()));

@@ -5,36 +5,36 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
-use super::{Errors, file};
-use crate::languages::Workshop;
+use super::{Errors, assign_error};
+use crate::languages::Workspace;
 use crate::languages::packages::Package;
 use crate::process;
 
 /// The path of pyright in the npm installation.
 pub const CHECKER: &str = "pyright/index.js";
 
-pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     println!("checking Python …");
     let mut errors = Errors::new();
     let folders: Vec<String> = packages.map(|package| format!("sdks/{}/python", package.name)).collect();
     for (path, error) in pyright(workshop, &workshop.folder, &json!({"include": folders}))? {
-        if is_the_generators(Path::new(&path), &error) {
+        if is_generator_error(Path::new(&path), &error) {
             continue;
         }
-        file(&mut errors, &workshop.path("sdks"), Path::new(&path), error);
+        assign_error(&mut errors, &workshop.path("sdks"), Path::new(&path), error);
     }
     Ok(errors)
 }
 
 /// Whether Pulumi's generator causes this error for any schema: in its helper module, or where constructors forward
 /// arguments.
-fn is_the_generators(path: &Path, error: &str) -> bool {
+fn is_generator_error(path: &Path, error: &str) -> bool {
     path.file_name().is_some_and(|name| name == "_utilities.py")
         || error.contains(r#"cannot be assigned to parameter "props" of type "Inputs | None""#)
 }
 
 /// The errors that pyright finds in a folder, each with its file.
-pub fn pyright(workshop: &Workshop<'_>, folder: &Path, configuration: &Value) -> Result<Vec<(String, String)>> {
+pub fn pyright(workshop: &Workspace<'_>, folder: &Path, configuration: &Value) -> Result<Vec<(String, String)>> {
     let file = folder.join("pyrightconfig.json");
     std::fs::write(&file, configuration.to_string()).context("failed to write the pyright configuration")?;
     let mut check = workshop.environment.node(CHECKER)?;

@@ -3,15 +3,15 @@
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::{Errors, file};
-use crate::languages::Workshop;
+use super::{Errors, assign_error};
+use crate::languages::Workspace;
 use crate::languages::packages::Package;
 use crate::process;
 
 /// The path of the compiler in the npm installation.
 pub const COMPILER: &str = "typescript/bin/tsc";
 
-pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     println!("checking TypeScript …");
     let files: Vec<String> = packages.map(|package| format!("sdks/{}/nodejs/**/*.ts", package.name)).collect();
     // The compiler options of a generated SDK that affect errors.
@@ -32,7 +32,7 @@ pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Pac
     // `sdks/NAME/nodejs/thing.ts(12,3): error TS2300: …`; further lines of an error are indented.
     for line in ended.stdout.lines().filter(|line| !line.starts_with(' ')) {
         let path = line.split('(').next().unwrap_or_default();
-        file(&mut errors, &workshop.path("sdks"), &workshop.path(path), line.to_owned());
+        assign_error(&mut errors, &workshop.path("sdks"), &workshop.path(path), line.to_owned());
     }
     Ok(errors)
 }

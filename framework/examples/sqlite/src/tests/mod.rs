@@ -2,7 +2,7 @@
 //! `tests/cases/framework/sqlite`.
 #![allow(clippy::unwrap_used)]
 
-mod others;
+mod components;
 mod rows;
 mod tables;
 
@@ -16,18 +16,18 @@ use rusqlite::Connection;
 use rusqlite::types::FromSql;
 
 /// A configured provider over a new database.
-struct Library {
+struct Fixture {
     host: Host,
     folder: tempfile::TempDir,
 }
 
-impl Library {
+impl Fixture {
     async fn new() -> Self {
-        Self::with(&[]).await
+        Self::with_settings(&[]).await
     }
 
     /// With more in the provider's configuration.
-    async fn with(settings: &[(&'static str, Value)]) -> Self {
+    async fn with_settings(settings: &[(&'static str, Value)]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         // Encoded, as over Terraform's wire.
         let provider = Layered(Reencode::new(Arc::new(crate::provider::provider().build().unwrap())));
@@ -41,12 +41,12 @@ impl Library {
         Connection::open(self.folder.path().join("library.db")).unwrap()
     }
 
-    fn run(&self, statements: &str) {
+    fn execute(&self, statements: &str) {
         self.database().execute_batch(statements).unwrap();
     }
 
     /// The first value that a query finds.
-    fn ask<T: FromSql>(&self, query: &str) -> T {
+    fn query_scalar<T: FromSql>(&self, query: &str) -> T {
         self.database().query_row(query, [], |row| row.get(0)).unwrap()
     }
 }
@@ -56,6 +56,6 @@ fn text(text: &str) -> Value {
 }
 
 /// Applies a configuration and checks that the next plan is empty.
-async fn converged(host: &ResourceHost<'_>, written: &Value, prior: Option<&ResourceState>) -> Converged {
+async fn converge(host: &ResourceHost<'_>, written: &Value, prior: Option<&ResourceState>) -> Converged {
     host.converge(written, prior).await.expect_some()
 }

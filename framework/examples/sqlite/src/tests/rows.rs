@@ -1,15 +1,15 @@
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 
-use super::{Library, converged, text};
+use super::{Fixture, converge, text};
 
 /// Two rows with an unmarked secret in `pin`.
 const BOOKS: &str = "CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER, reader TEXT, pin TEXT);
                      INSERT INTO books VALUES (1, 'One', 320, 'canary-reader', 'canary-pin'), (2, 'Two', 7, NULL, NULL)";
 
-async fn library() -> Library {
-    let library = Library::new().await;
-    library.run(BOOKS);
+async fn books_fixture() -> Fixture {
+    let library = Fixture::new().await;
+    library.execute(BOOKS);
     library
 }
 
@@ -19,48 +19,52 @@ fn row(title: &str, more: impl IntoIterator<Item = (&'static str, Value)>) -> Va
     Value::object(own.into_iter().chain(more))
 }
 
-fn hidden(column: &'static str, value: &str) -> Value {
+fn column_value(column: &'static str, value: &str) -> Value {
     Value::object([(column, text(value))])
 }
 
 #[tokio::test]
 async fn updates_in_place_without_storing_secrets() {
-    let library = library().await;
-    library.run("ALTER TABLE books ADD COLUMN lent INTEGER");
+    let library = books_fixture().await;
+    library.execute("ALTER TABLE books ADD COLUMN lent INTEGER");
     let book = library.host.resource("sqlite_row", "book").unwrap();
     let more = |pin, version| {
         let version = ("secrets_version", Value::number(version));
-        [("sensitive_values", hidden("reader", "somebody")), ("secrets", hidden("pin", pin)), version]
+        [("sensitive_values", column_value("reader", "somebody")), ("secrets", column_value("pin", pin)), version]
     };
-    let made = converged(&book, &row("Three", more("canary-1", 1)), None).await;
+    let made = converge(&book, &row("Three", more("canary-1", 1)), None).await;
     assert_eq!(
-        library.ask::<String>("SELECT title || lent || reader || pin FROM books WHERE id = 3"),
+        library.query_scalar::<String>("SELECT title || lent || reader || pin FROM books WHERE id = 3"),
         "Three1somebodycanary-1"
     );
     let identity = Value::object([("table", text("books")), ("number", Value::number(3))]);
     assert_eq!(made.state.identity.as_ref(), Some(&identity));
 
     // Write-only values produce no diff, so bump the version.
-    let made = converged(&book, &row("Three", more("canary-2", 1)), Some(&made.state)).await;
+    let made = converge(&book, &row("Three", more("canary-2", 1)), Some(&made.state)).await;
     assert_eq!(
-        (made.action, library.ask::<String>("SELECT pin FROM books WHERE id = 3")),
+        (made.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
         (Action::NoOp, "canary-1".to_owned())
     );
-    let made = converged(&book, &row("Three", more("canary-2", 2)), Some(&made.state)).await;
+    let made = converge(&book, &row("Three", more("canary-2", 2)), Some(&made.state)).await;
     assert_eq!(
-        (made.action, library.ask::<String>("SELECT pin FROM books WHERE id = 3")),
+        (made.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
         (Action::Update, "canary-2".to_owned())
     );
     let stored = serde_json::to_string(&book.store(&made.state).unwrap()).unwrap();
     assert!(stored.contains("somebody") && !stored.contains("canary"), "{stored}");
 
-    library.run("UPDATE books SET title = 'Drifted', lent = 0, reader = 'another' WHERE id = 3");
+    library.execute("UPDATE books SET title = 'Drifted', lent = 0, reader = 'another' WHERE id = 3");
     let drifted = book.refresh(&made.state).await.expect_some();
     let another = Value::map(Type::String, [("reader", text("another"))]);
     assert_eq!(drifted.value.attribute("sensitive_values"), Some(&another));
-    let made = converged(&book, &row("Three", []), Some(&drifted)).await;
+    let made = converge(&book, &row("Three", []), Some(&drifted)).await;
     assert_eq!(made.action, Action::Update);
-    assert_eq!(library.ask::<Option<String>>("SELECT reader FROM books WHERE id = 3"), None, "it is set no longer");
+    assert_eq!(
+        library.query_scalar::<Option<String>>("SELECT reader FROM books WHERE id = 3"),
+        None,
+        "it is set no longer"
+    );
 
     book.destroy(&made.state).await.expect_none();
     book.refresh(&made.state).await.expect_none();
@@ -68,7 +72,7 @@ async fn updates_in_place_without_storing_secrets() {
 
 #[tokio::test]
 async fn import_reads_only_requested_columns() {
-    let library = library().await;
+    let library = books_fixture().await;
     let book = library.host.resource("sqlite_row", "book").unwrap();
     let identity = Value::object([("table", text("books")), ("number", Value::number(1))]);
     let by_id = book.import("books/1").await.expect_some();
@@ -85,8 +89,8 @@ async fn import_reads_only_requested_columns() {
         assert!(!stored.contains("canary"), "{stored}");
     }
     // Nothing is left to do for a configuration of the same columns, secrets included.
-    let written = [("table", text("books")), ("values", values), ("secrets", hidden("pin", "canary-pin"))];
-    assert_eq!(converged(&book, &Value::object(written), Some(&named)).await.action, Action::NoOp);
+    let written = [("table", text("books")), ("values", values), ("secrets", column_value("pin", "canary-pin"))];
+    assert_eq!(converge(&book, &Value::object(written), Some(&named)).await.action, Action::NoOp);
 
     book.import("books").await.expect_error("expected TABLE/NUMBER");
     book.import("books/9").await.expect_error("row 9 not found in table books");
@@ -95,7 +99,7 @@ async fn import_reads_only_requested_columns() {
 
 #[tokio::test]
 async fn list_includes_requested_columns() {
-    let library = library().await;
+    let library = books_fixture().await;
     let rows = library.host.list_resource("sqlite_row", "all").unwrap();
     let config = rows.config(&Value::object([("table", text("books"))])).unwrap();
     let found = rows.list(&config, false, 10).await.expect_ok();
@@ -107,7 +111,7 @@ async fn list_includes_requested_columns() {
     let config = rows.config(&Value::object([("table", text("books")), ("columns", columns)])).unwrap();
     let found = rows.list(&config, true, 10).await.expect_ok();
     let object = found[1].object.as_ref().unwrap();
-    assert_eq!(object.attribute("values"), Some(&hidden("title", "Two")));
+    assert_eq!(object.attribute("values"), Some(&column_value("title", "Two")));
     assert_eq!(object.attribute("sensitive_values"), Some(&Value::null(Type::map(Type::String))));
     // What is listed can be imported.
     let book = library.host.resource("sqlite_row", "book").unwrap();
@@ -120,28 +124,28 @@ async fn list_includes_requested_columns() {
 
 #[tokio::test]
 async fn records_author_from_provider_meta() {
-    let library = library().await;
+    let library = books_fixture().await;
     let host = library.host.with_provider_meta(&Value::object([("author", text("librarian"))])).unwrap();
     let book = host.resource("sqlite_row", "book").unwrap();
-    let written = Value::object([("table", text("books")), ("values", hidden("title", "Three"))]);
-    let made = converged(&book, &written, None).await;
+    let written = Value::object([("table", text("books")), ("values", column_value("title", "Three"))]);
+    let made = converge(&book, &written, None).await;
     assert_eq!(
-        library.ask::<String>("SELECT group_concat(author || ' ' || component) FROM _changes"),
+        library.query_scalar::<String>("SELECT group_concat(author || ' ' || component) FROM _changes"),
         "librarian sqlite_row"
     );
     // Changes from a module without `provider_meta` are not recorded.
     library.host.resource("sqlite_row", "book").unwrap().destroy(&made.state).await.expect_none();
-    assert_eq!(library.ask::<i64>("SELECT count(*) FROM _changes"), 1);
+    assert_eq!(library.query_scalar::<i64>("SELECT count(*) FROM _changes"), 1);
 }
 
 #[tokio::test]
 async fn constraint_violation_leaves_no_row() {
-    let library = library().await;
-    library.run("CREATE UNIQUE INDEX titles ON books (title)");
+    let library = books_fixture().await;
+    library.execute("CREATE UNIQUE INDEX titles ON books (title)");
     let book = library.host.resource("sqlite_row", "book").unwrap();
-    let config = Value::object([("table", text("books")), ("values", hidden("title", "One"))]);
+    let config = Value::object([("table", text("books")), ("values", column_value("title", "One"))]);
     let config = book.config(&config).unwrap();
     let plan = book.plan(&config, None).await.expect_some();
     let left = book.apply(&plan, &config).await.expect_error("UNIQUE constraint failed: books.title");
-    assert_eq!((left, library.ask::<i64>("SELECT count(*) FROM books")), (None, 2));
+    assert_eq!((left, library.query_scalar::<i64>("SELECT count(*) FROM books")), (None, 2));
 }

@@ -4,7 +4,7 @@ use denobridge_core::planning::Action;
 use denobridge_framework::host::MovedFrom;
 use serde_json::json;
 
-use super::{Library, converged, text};
+use super::{Fixture, converge, text};
 
 /// A table with these columns: names and their types.
 fn table(name: &str, columns: &[(&'static str, &str)]) -> Value {
@@ -14,20 +14,23 @@ fn table(name: &str, columns: &[(&'static str, &str)]) -> Value {
 
 #[tokio::test]
 async fn updates_in_place_unless_column_changes() {
-    let library = Library::new().await;
+    let library = Fixture::new().await;
     let books = library.host.resource("sqlite_table", "books").unwrap();
-    let made = converged(&books, &table("books", &[("title", "text"), ("pages", "integer")]), None).await;
-    library.run("INSERT INTO books (title) VALUES ('kept')");
+    let made = converge(&books, &table("books", &[("title", "text"), ("pages", "integer")]), None).await;
+    library.execute("INSERT INTO books (title) VALUES ('kept')");
 
-    let made = converged(&books, &table("volumes", &[("title", "text"), ("year", "integer")]), Some(&made.state)).await;
-    assert_eq!((made.action, library.ask::<String>("SELECT title FROM volumes")), (Action::Update, "kept".to_owned()));
+    let made = converge(&books, &table("volumes", &[("title", "text"), ("year", "integer")]), Some(&made.state)).await;
+    assert_eq!(
+        (made.action, library.query_scalar::<String>("SELECT title FROM volumes")),
+        (Action::Update, "kept".to_owned())
+    );
 
-    let made = converged(&books, &table("volumes", &[("title", "blob"), ("year", "integer")]), Some(&made.state)).await;
-    assert_eq!((made.action, library.ask::<i64>("SELECT count(*) FROM volumes")), (Action::Replace, 0));
+    let made = converge(&books, &table("volumes", &[("title", "blob"), ("year", "integer")]), Some(&made.state)).await;
+    assert_eq!((made.action, library.query_scalar::<i64>("SELECT count(*) FROM volumes")), (Action::Replace, 0));
 
-    library.run("ALTER TABLE volumes DROP COLUMN year");
+    library.execute("ALTER TABLE volumes DROP COLUMN year");
     let drifted = books.refresh(&made.state).await.expect_some();
-    let made = converged(&books, &table("volumes", &[("title", "blob"), ("year", "integer")]), Some(&drifted)).await;
+    let made = converge(&books, &table("volumes", &[("title", "blob"), ("year", "integer")]), Some(&drifted)).await;
     assert_eq!(made.action, Action::Update, "the column is added again");
     assert_eq!(books.import("volumes").await.expect_some().value, made.state.value);
 
@@ -37,8 +40,8 @@ async fn updates_in_place_unless_column_changes() {
 
 #[tokio::test]
 async fn upgrades_version_0_state() {
-    let library = Library::new().await;
-    library.run("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER)");
+    let library = Fixture::new().await;
+    library.execute("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER)");
     let books = library.host.resource("sqlite_table", "books").unwrap();
     let stored = json!({
         "type": "sqlite_table",
@@ -47,14 +50,14 @@ async fn upgrades_version_0_state() {
     });
     let loaded = books.load(&serde_json::from_value(stored).unwrap()).await.expect_some();
     assert_eq!(books.refresh(&loaded).await.expect_some().value, loaded.value);
-    let made = converged(&books, &table("books", &[("title", "text"), ("pages", "integer")]), Some(&loaded)).await;
+    let made = converge(&books, &table("books", &[("title", "text"), ("pages", "integer")]), Some(&loaded)).await;
     assert_eq!(made.action, Action::NoOp);
 }
 
 #[tokio::test]
 async fn moves_state_from_terraform_data() {
-    let library = Library::new().await;
-    library.run("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT)");
+    let library = Fixture::new().await;
+    library.execute("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT)");
     let books = library.host.resource("sqlite_table", "books").unwrap();
     let made_by_hand = |input| MovedFrom {
         provider_address: "terraform.io/builtin/terraform".to_owned(),
@@ -67,14 +70,14 @@ async fn moves_state_from_terraform_data() {
     };
     let moved = books.move_from(&made_by_hand(json!({ "type": "string", "value": "books" }))).await.expect_some();
     let found = books.refresh(&moved).await.expect_some();
-    assert_eq!(converged(&books, &table("books", &[("title", "text")]), Some(&found)).await.action, Action::NoOp);
+    assert_eq!(converge(&books, &table("books", &[("title", "text")]), Some(&found)).await.action, Action::NoOp);
     let unnamed = made_by_hand(json!({ "type": "number", "value": 1 }));
     books.move_from(&unnamed).await.expect_error("must be the table's name");
 }
 
 #[tokio::test]
 async fn validation_errors_include_attribute_path() {
-    let library = Library::new().await;
+    let library = Fixture::new().await;
     let books = library.host.resource("sqlite_table", "books").unwrap();
     for (wrong, attribute) in
         [(table("sqlite_books", &[]), "name"), (table("books", &[("title", "clob")]), "columns[\"title\"].type")]
@@ -83,7 +86,7 @@ async fn validation_errors_include_attribute_path() {
         let refusals: Vec<String> = report.diagnostics.errors().map(|refusal| refusal.attribute.to_string()).collect();
         assert_eq!(refusals, [attribute]);
     }
-    library.run("CREATE TABLE books (id)");
+    library.execute("CREATE TABLE books (id)");
     let config = books.config(&table("books", &[("title", "text")])).unwrap();
     let plan = books.plan(&config, None).await.expect_some();
     books.apply(&plan, &config).await.expect_error("table \"books\" already exists");

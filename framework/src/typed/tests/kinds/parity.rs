@@ -7,17 +7,17 @@ use crate::schema::{SchemaFault, number, resource as any_schema};
 use crate::typed::tests::Thing;
 
 /// A component of every kind that has a schema, whose schema its model knows nothing of.
-struct Other;
+struct MismatchedComponent;
 
-fn other() -> Schema {
+fn mismatched_schema() -> Schema {
     any_schema([number("size")]).build()
 }
 
-impl DataSource for Other {
+impl DataSource for MismatchedComponent {
     type Model = User;
 
     fn schema(&self) -> Schema {
-        other()
+        mismatched_schema()
     }
 
     async fn read(&self, _: &Context, asked: Asked<'_, User>) -> Result<User, Failure> {
@@ -26,11 +26,11 @@ impl DataSource for Other {
 }
 
 #[ephemeral_resource]
-impl EphemeralResource for Other {
+impl EphemeralResource for MismatchedComponent {
     type Model = User;
 
     fn schema(&self) -> Schema {
-        other()
+        mismatched_schema()
     }
 
     async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<User, Failure> {
@@ -38,11 +38,11 @@ impl EphemeralResource for Other {
     }
 }
 
-impl Action for Other {
+impl Action for MismatchedComponent {
     type Config = User;
 
     fn schema(&self) -> Schema {
-        other()
+        mismatched_schema()
     }
 
     async fn invoke(&self, _: &Context, _: Invocation<'_, User>) -> Result<(), Failure> {
@@ -50,12 +50,12 @@ impl Action for Other {
     }
 }
 
-impl ListResource for Other {
+impl ListResource for MismatchedComponent {
     type Config = User;
     type Resource = Homes;
 
     fn schema(&self) -> Schema {
-        other()
+        mismatched_schema()
     }
 
     async fn list(&self, _: &Context, _: Search<'_, User, Homes>) -> Result<(), Failure> {
@@ -63,11 +63,11 @@ impl ListResource for Other {
     }
 }
 
-impl StateStore for Other {
+impl StateStore for MismatchedComponent {
     type Config = Thing;
 
     fn schema() -> Schema {
-        other()
+        mismatched_schema()
     }
 
     async fn configure(_: &Context, _: Asked<'_, Thing>) -> Result<Self, Failure> {
@@ -102,11 +102,11 @@ impl StateStore for Other {
 #[test]
 fn every_kind_must_match_its_model() {
     for (component, model, fields) in [
-        (Component::data_source(Other), "User", ["name", "home"]),
-        (Component::ephemeral_resource(Other), "User", ["name", "home"]),
-        (Component::action(Other), "User", ["name", "home"]),
-        (Component::list_resource(Other), "User", ["name", "home"]),
-        (Component::state_store::<Other>(), "Thing", ["id", "name"]),
+        (Component::data_source(MismatchedComponent), "User", ["name", "home"]),
+        (Component::ephemeral_resource(MismatchedComponent), "User", ["name", "home"]),
+        (Component::action(MismatchedComponent), "User", ["name", "home"]),
+        (Component::list_resource(MismatchedComponent), "User", ["name", "home"]),
+        (Component::state_store::<MismatchedComponent>(), "Thing", ["id", "name"]),
     ] {
         let kind = component.kind().name();
         let error = ProviderBuilder::new("test").component("test_other", component).build().err().unwrap();

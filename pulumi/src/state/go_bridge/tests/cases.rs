@@ -9,13 +9,13 @@ use prost::Message as _;
 use crate::Conventions;
 use crate::property_value::wire;
 use crate::proto::Struct;
-use crate::state::KeptIdentity;
+use crate::state::StoredIdentity;
 
 fn attribute(name: &str, ty: Type) -> Attribute {
     Attribute { optional: true, ..Attribute::new(name, ty) }
 }
 
-fn one(name: &str, ty: Type) -> Arc<ObjectNames> {
+fn single_attribute(name: &str, ty: Type) -> Arc<ObjectNames> {
     names(Block { attributes: vec![attribute(name, ty)], ..Block::default() })
 }
 
@@ -25,13 +25,13 @@ fn block(name: &str, nesting: Nesting, max_items: u64) -> NestedBlock {
 }
 
 /// The outputs of a state with one attribute or block, as JSON. They read back as that state.
-fn written(names: &ObjectNames, value: Value) -> Json {
+fn encode_outputs(names: &ObjectNames, value: Value) -> Json {
     let name = names.fields().next().expect("a field").terraform.clone();
     let value = Value::object([(name, value)]);
-    let outputs = write(GoBridge, &value, names, &Kept::default()).outputs;
+    let outputs = write(GoBridge, &value, names, &StateMetadata::default()).outputs;
     let stored = read(GoBridge, &outputs, names).expect("reads");
     assert_eq!(state(&stored, names), value.without_marks_deep());
-    shown(&PropertyValue::Object(outputs))
+    to_display_json(&PropertyValue::Object(outputs))
 }
 
 fn number(text: &str) -> Value {
@@ -40,21 +40,21 @@ fn number(text: &str) -> Value {
 
 #[test]
 fn records_collection_kinds() {
-    let maps = one("foo_bar", Type::map(Type::list(Type::String)));
+    let maps = single_attribute("foo_bar", Type::map(Type::list(Type::String)));
     let value = Value::map(Type::list(Type::String), [("a_b", Value::list(Type::String, [Value::null(Type::String)]))]);
     assert_eq!(
-        written(&maps, value),
+        encode_outputs(&maps, value),
         json!({ "fooBar": { "a_b": [null] }, DELTA: { "obj": { "ps": { "fooBar": { "map": { "el": { "a_b": { "arr": {} } } } } } } } })
     );
-    let empty = written(&one("size", Type::set(Type::Number)), Value::set(Type::Number, []));
+    let empty = encode_outputs(&single_attribute("size", Type::set(Type::Number)), Value::set(Type::Number, []));
     assert_eq!(
         empty,
         json!({ "sizes": [], DELTA: { "obj": { "ps": { "sizes": { "arr": {} } }, "renamed": { "sizes": "size" } } } })
     );
-    let objects = one("x", Type::object([("sha_256", Type::String), ("no", Type::Bool)]));
+    let objects = single_attribute("x", Type::object([("sha_256", Type::String), ("no", Type::Bool)]));
     let value = Value::object([("sha_256", Value::string("s")), ("no", Value::null(Type::Bool))]);
     assert_eq!(
-        written(&objects, value),
+        encode_outputs(&objects, value),
         json!({
             "x": { "sha256": "s" },
             DELTA: { "obj": { "ps": { "x": { "obj": {
@@ -71,11 +71,11 @@ fn flattened_block_round_trips_as_array() {
     let object = Value::object([("in_block", Value::string("x"))]);
     let value = Value::list(object.ty(), [object.clone()]);
     assert_eq!(
-        written(&names, value),
+        encode_outputs(&names, value),
         json!({ "one": { "inBlock": "x" }, DELTA: { "obj": { "ps": { "one": { "plu": { "i": { "obj": {} } } } } } } })
     );
     assert_eq!(
-        written(&names, Value::list(object.ty(), [])),
+        encode_outputs(&names, Value::list(object.ty(), [])),
         json!({ DELTA: { "obj": { "ps": { "one": { "secret": { "replace": { "raw": [] } } } } } } })
     );
     // Where the property is null, the Go bridge says that there is no element.
@@ -89,10 +89,10 @@ fn empty_blocks_become_empty_outputs() {
     let list = names(Block { blocks: vec![block("one", Nesting::List, 0)], ..Block::default() });
     let expected =
         json!({ "ones": [], DELTA: { "obj": { "ps": { "ones": { "arr": {} } }, "renamed": { "ones": "one" } } } });
-    assert_eq!(written(&list, Value::list(Type::object([("in_block", Type::String)]), [])), expected);
+    assert_eq!(encode_outputs(&list, Value::list(Type::object([("in_block", Type::String)]), [])), expected);
     let map = names(Block { blocks: vec![block("one", Nesting::Map, 0)], ..Block::default() });
     let expected = json!({ "one": {}, DELTA: { "obj": { "ps": { "one": { "map": {} } } } } });
-    assert_eq!(written(&map, Value::map::<&str>(Type::object([("in_block", Type::String)]), [])), expected);
+    assert_eq!(encode_outputs(&map, Value::map::<&str>(Type::object([("in_block", Type::String)]), [])), expected);
 }
 
 #[test]
@@ -108,12 +108,12 @@ fn sets_preserve_stored_order() {
         ("size", Value::set(object, sizes).with_marks(Marks::SECRET)),
         ("x", Value::list(texts.ty(), [texts])),
     ]);
-    let mut outputs = write(GoBridge, &value, &names, &Kept::default()).outputs;
+    let mut outputs = write(GoBridge, &value, &names, &StateMetadata::default()).outputs;
     let kept = |stored: Json, outputs: &mut PropertyMap| {
         crate::state::keep_order(GoBridge, outputs, &properties(&stored), &names);
-        shown(&PropertyValue::Object(outputs.clone()))
+        to_display_json(&PropertyValue::Object(outputs.clone()))
     };
-    let before = shown(&PropertyValue::Object(outputs.clone()));
+    let before = to_display_json(&PropertyValue::Object(outputs.clone()));
     let others = json!({ "sizes": [{ "a": "2" }, { "a": "1" }], "xes": [["c", "b"]] });
     assert_eq!(kept(others, &mut outputs), before);
     let stored = json!({ "sizes": [{ "a": "2", "b": "two" }, { "a": "1" }], "xes": [["c", "a", "b"]] });
@@ -126,12 +126,12 @@ fn sets_preserve_stored_order() {
 
 #[test]
 fn numbers_preserve_precision() {
-    let names = one("size", Type::Number);
+    let names = single_attribute("size", Type::Number);
     let plain = json!({ "size": 0.1, DELTA: { "obj": {} } });
-    assert_eq!(written(&names, number("0.1")), plain);
+    assert_eq!(encode_outputs(&names, number("0.1")), plain);
     let long = "12345678901234567890123";
     assert_eq!(
-        written(&names, number(long)),
+        encode_outputs(&names, number(long)),
         json!({
             "size": serde_json::from_str::<Json>("12345678901234568000000").expect("JSON"),
             DELTA: { "obj": { "ps": { "size": { "secret": { "replace": {
@@ -142,21 +142,21 @@ fn numbers_preserve_precision() {
     );
     let beyond = format!("1{}", "0".repeat(400));
     assert_eq!(
-        written(&names, number(&beyond)),
+        encode_outputs(&names, number(&beyond)),
         json!({ "size": beyond, DELTA: { "obj": { "ps": { "size": { "num": {} } } } } })
     );
 }
 
 #[test]
 fn dynamic_values_preserve_types() {
-    let names = one("any", Type::Dynamic);
+    let names = single_attribute("any", Type::Dynamic);
     let replaced = |raw: Json| json!({ "obj": { "ps": { "any": { "secret": { "replace": { "raw": raw } } } } } });
     let list = Value::list(Type::String, [Value::string("a")]);
     let raw = json!({ "value": ["a"], "type": ["list", "string"] });
-    assert_eq!(written(&names, list), json!({ "any": ["a"], DELTA: replaced(raw) }));
-    assert_eq!(written(&names, Value::null(Type::Dynamic)), json!({ DELTA: replaced(Json::Null) }));
+    assert_eq!(encode_outputs(&names, list), json!({ "any": ["a"], DELTA: replaced(raw) }));
+    assert_eq!(encode_outputs(&names, Value::null(Type::Dynamic)), json!({ DELTA: replaced(Json::Null) }));
     let null = json!({ "value": null, "type": "string" });
-    assert_eq!(written(&names, Value::null(Type::String)), json!({ DELTA: replaced(null) }));
+    assert_eq!(encode_outputs(&names, Value::null(Type::String)), json!({ DELTA: replaced(null) }));
 }
 
 #[test]
@@ -168,9 +168,9 @@ fn omits_unset_timeouts() {
     let names = names(Block { attributes, blocks: vec![timeouts], ..Block::default() });
     let with = |timeouts: Value| {
         let value = Value::object([("x", Value::string("x")), ("timeouts", timeouts)]);
-        let outputs = write(GoBridge, &value, &names, &Kept::default()).outputs;
+        let outputs = write(GoBridge, &value, &names, &StateMetadata::default()).outputs;
         let raw = read(GoBridge, &outputs, &names).expect("reads").raw;
-        (shown(&outputs[DELTA]), String::from_utf8(raw.to_vec()).expect("text"))
+        (to_display_json(&outputs[DELTA]), String::from_utf8(raw.to_vec()).expect("text"))
     };
     let unset = with(Value::null(Type::object([("create", Type::String)])));
     assert_eq!(unset, (json!({ "obj": {} }), r#"{"x":"x"}"#.to_owned()));
@@ -180,34 +180,37 @@ fn omits_unset_timeouts() {
 
 #[test]
 fn replace_key_is_always_secret() {
-    let names = one("replace", Type::map(Type::String));
+    let names = single_attribute("replace", Type::map(Type::String));
     let value = Value::map(Type::String, [("a", Value::string("b"))]);
     let expected = json!({ "obj": { "ps": { "secret": { "replace": { "map": {} } } } } });
-    assert_eq!(written(&names, value)[DELTA], expected);
+    assert_eq!(encode_outputs(&names, value)[DELTA], expected);
 }
 
 #[test]
 fn nested_secret_marks_output_not_delta() {
-    let names = one("x", Type::list(Type::String));
+    let names = single_attribute("x", Type::list(Type::String));
     let value = Value::list(Type::String, [Value::string("a").with_marks(Marks::SECRET)]);
     let expected = json!({ "xes": { "secret": ["a"] }, DELTA: { "obj": { "ps": { "xes": { "arr": {} } }, "renamed": { "xes": "x" } } } });
-    assert_eq!(written(&names, value), expected);
+    assert_eq!(encode_outputs(&names, value), expected);
 }
 
 #[test]
 fn writes_metadata_only_when_present() {
-    let names = one("x", Type::String);
+    let names = single_attribute("x", Type::String);
     let value = Value::object([("x", Value::string("a"))]);
-    let kept =
-        |schema_version, private: &'static str| Kept { schema_version, private: private.into(), ..Kept::default() };
-    let identity = |schema_version| KeptIdentity { schema_version, raw: json!({ "key": "k" }) };
+    let kept = |schema_version, private: &'static str| StateMetadata {
+        schema_version,
+        private: private.into(),
+        ..StateMetadata::default()
+    };
+    let identity = |schema_version| StoredIdentity { schema_version, raw: json!({ "key": "k" }) };
     for (kept, expected) in [
         (kept(0, ""), None),
         (kept(3, ""), Some(r#"{"schema_version":"3"}"#)),
         (kept(3, "{}"), Some(r#"{"private_state":"e30=","schema_version":"3"}"#)),
-        (Kept { identity: Some(identity(0)), ..kept(0, "") }, Some(r#"{"identity":{"key":"k"}}"#)),
+        (StateMetadata { identity: Some(identity(0)), ..kept(0, "") }, Some(r#"{"identity":{"key":"k"}}"#)),
         (
-            Kept { identity: Some(identity(2)), ..kept(3, "") },
+            StateMetadata { identity: Some(identity(2)), ..kept(3, "") },
             Some(r#"{"schema_version":"3","identity":{"key":"k"},"identity_schema_version":"2"}"#),
         ),
     ] {
@@ -219,7 +222,7 @@ fn writes_metadata_only_when_present() {
 
 #[test]
 fn missing_delta_falls_back_to_schema() {
-    let names = one("foo_bar", Type::String);
+    let names = single_attribute("foo_bar", Type::String);
     let outputs = properties(&json!({ META: "{\"schema_version\":\"1\"}", "fooBar": "x", "wasThere": { "a": 1 } }));
     let stored = read(GoBridge, &outputs, &names).expect("reads");
     assert_eq!(stored.raw, r#"{"foo_bar":"x","was_there":{"a":1}}"#);
@@ -228,15 +231,15 @@ fn missing_delta_falls_back_to_schema() {
 
 #[test]
 fn rebuilds_state_from_older_schema() {
-    let old = one("old_name", Type::list(Type::Number));
+    let old = single_attribute("old_name", Type::list(Type::Number));
     let value = Value::object([("old_name", Value::list(Type::Number, [number("1")]))]);
-    let outputs = write(GoBridge, &value, &old, &Kept::default()).outputs;
-    let stored = read(GoBridge, &outputs, &one("new_name", Type::String)).expect("reads");
+    let outputs = write(GoBridge, &value, &old, &StateMetadata::default()).outputs;
+    let stored = read(GoBridge, &outputs, &single_attribute("new_name", Type::String)).expect("reads");
     assert_eq!(stored.raw, r#"{"old_name":[1]}"#);
 }
 
-fn refused(outputs: &Json) -> String {
-    let names = one("x", Type::list(Type::String));
+fn read_error(outputs: &Json) -> String {
+    let names = single_attribute("x", Type::list(Type::String));
     match read(GoBridge, &properties(outputs), &names) {
         Ok(stored) => panic!("reads as {:?}", stored.raw),
         Err(StateError::Delta(error)) => error.to_string(),
@@ -248,7 +251,7 @@ fn refused(outputs: &Json) -> String {
 fn delta_errors_include_path_and_hint() {
     let delta = |x: Json, delta: Json| json!({ "x": x, DELTA: { "obj": { "ps": { "x": delta } } } });
     assert_eq!(
-        refused(&delta(json!("edited"), json!({ "arr": {} }))),
+        read_error(&delta(json!("edited"), json!({ "arr": {} }))),
         "output `__pulumi_raw_state_delta` in the stored state does not match the other outputs at `x`: expected an \
          array, found a string\nhint: if you edited the state manually, also remove `__pulumi_raw_state_delta` from \
          this resource's outputs (`pulumi stack export`, edit, `pulumi stack import`) to rebuild the state from the \
@@ -264,7 +267,7 @@ fn delta_errors_include_path_and_hint() {
         (json!({ META: "{\"private_state\":\"%\"}" }), "`private_state` is not base64"),
         (json!({ META: "{\"schema_version\":\"x\"}" }), "`schema_version` is not an integer"),
     ] {
-        let message = refused(&outputs);
+        let message = read_error(&outputs);
         assert!(message.contains(expected), "{message}");
     }
 }
@@ -272,7 +275,7 @@ fn delta_errors_include_path_and_hint() {
 #[test]
 fn ignores_non_attribute_properties() {
     let outputs = json!({ "x": "a", "extra": {}, DELTA: { "obj": { "ignored": ["extra", "extra"] } } });
-    let stored = read(GoBridge, &properties(&outputs), &one("x", Type::String)).expect("reads");
+    let stored = read(GoBridge, &properties(&outputs), &single_attribute("x", Type::String)).expect("reads");
     assert_eq!(stored.raw, r#"{"x":"a"}"#);
 }
 
@@ -283,7 +286,7 @@ fn ambiguous_names_embed_full_state() {
     // Without the repair that tells them apart, both attributes are the property `aB`.
     let names = names_with(Block { attributes: vec![attribute("x", object)], ..Block::default() }, Repairs::none());
     let value = Value::object([("a_b", Value::string("1")), ("aB", Value::string("2"))]);
-    let outputs = written(&names, value);
+    let outputs = encode_outputs(&names, value);
     assert_eq!(outputs[DELTA]["secret"]["replace"]["raw"], json!({ "x": { "a_b": "1", "aB": "2" } }));
 }
 
@@ -292,8 +295,8 @@ fn ambiguous_names_embed_full_state() {
 fn deep_value_delta_round_trips() {
     let deep = (0..59).fold(Type::String, |ty, _| Type::map(ty));
     let value = (0..59).fold(Value::string("x"), |value, _| Value::map(value.ty(), [("k", value)]));
-    let names = one("deep", deep);
-    let outputs = write(GoBridge, &Value::object([("deep", value)]), &names, &Kept::default()).outputs;
+    let names = single_attribute("deep", deep);
+    let outputs = write(GoBridge, &Value::object([("deep", value)]), &names, &StateMetadata::default()).outputs;
     assert_eq!(outputs[DELTA].nesting(), 179);
     let message = wire::encode(&outputs).encode_to_vec();
     let received = wire::decode(Some(Struct::decode(message.as_slice()).expect("a message"))).expect("decodes");
@@ -314,10 +317,13 @@ fn documented_examples_are_accurate() {
         .filter_map(|rest| serde_json::from_str(rest.split("```").next()?).ok())
         .collect();
     let [own, foreign, raw] = blocks.as_slice() else { panic!("{} examples", blocks.len()) };
-    let stored = read(Conventions::Own, &properties(own), &one("state", Type::Dynamic)).expect("reads");
+    let stored = read(Conventions::Own, &properties(own), &single_attribute("state", Type::Dynamic)).expect("reads");
     let size = stored.value.attribute("state").and_then(|state| state.attribute("size"));
     assert_eq!(size, Some(&number("12345678901234567001")));
-    let stored = read(GoBridge, &properties(foreign), &one("x", Type::String)).expect("reads");
+    let stored = read(GoBridge, &properties(foreign), &single_attribute("x", Type::String)).expect("reads");
     assert_eq!(serde_json::from_slice::<Json>(&stored.raw).expect("JSON"), *raw);
-    assert_eq!(stored.kept, Kept { schema_version: 3, private: "{\"a\":1}".into(), ..Kept::default() });
+    assert_eq!(
+        stored.kept,
+        StateMetadata { schema_version: 3, private: "{\"a\":1}".into(), ..StateMetadata::default() }
+    );
 }

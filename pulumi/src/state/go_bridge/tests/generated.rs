@@ -110,8 +110,8 @@ fn any_nested_block(name: &'static str, depth: u32) -> BoxedStrategy<NestedBlock
         .boxed()
 }
 
-fn any_of(ty: &Type) -> BoxedStrategy<Value> {
-    let parts = |ty: &Type| proptest::collection::vec(any_of(ty), 0..3);
+fn any_value(ty: &Type) -> BoxedStrategy<Value> {
+    let parts = |ty: &Type| proptest::collection::vec(any_value(ty), 0..3);
     let known = match ty {
         Type::List(element) => {
             let element = (**element).clone();
@@ -123,25 +123,27 @@ fn any_of(ty: &Type) -> BoxedStrategy<Value> {
         }
         Type::Map(element) => {
             let element = (**element).clone();
-            proptest::collection::btree_map("[a-z.]{0,3}|replace", any_of(&element), 0..3)
+            proptest::collection::btree_map("[a-z.]{0,3}|replace", any_value(&element), 0..3)
                 .prop_map(move |entries| Value::map(element.clone(), entries))
                 .boxed()
         }
         Type::Object(object) => {
             let parts: Vec<_> =
-                object.attributes.iter().map(|(name, ty)| (Just(Arc::clone(name)), any_of(ty))).collect();
+                object.attributes.iter().map(|(name, ty)| (Just(Arc::clone(name)), any_value(ty))).collect();
             parts.prop_map(Value::object).boxed()
         }
-        Type::Tuple(elements) => elements.iter().map(any_of).collect::<Vec<_>>().prop_map(Value::tuple).boxed(),
-        leaf => return values::any_of(leaf),
+        Type::Tuple(elements) => elements.iter().map(any_value).collect::<Vec<_>>().prop_map(Value::tuple).boxed(),
+        leaf => return values::any_value(leaf),
     };
     prop_oneof![1 => Just(Value::null(ty.clone())), 5 => known].boxed()
 }
 
 /// A state of a block. Nested blocks are never null in it, but for single ones.
 fn any_state(block: &Block) -> BoxedStrategy<Value> {
-    let attributes =
-        block.attributes.iter().map(|attribute| (Just(Arc::clone(&attribute.name)), any_of(&attribute.implied_type())));
+    let attributes = block
+        .attributes
+        .iter()
+        .map(|attribute| (Just(Arc::clone(&attribute.name)), any_value(&attribute.implied_type())));
     let blocks = block.blocks.iter().map(|nested| (Just(Arc::clone(&nested.name)), any_blocks(nested)));
     attributes.chain(blocks).collect::<Vec<_>>().prop_map(Value::object).boxed()
 }
@@ -210,7 +212,7 @@ proptest! {
     #[test]
     fn state_round_trips((block, value) in any_resource(), version in 0..3_i64, private in any::<Vec<u8>>()) {
         let names = names(block);
-        let kept = Kept { schema_version: version, private: private.into(), ..Kept::default() };
+        let kept = StateMetadata { schema_version: version, private: private.into(), ..StateMetadata::default() };
         let written = write(GoBridge, &value, &names, &kept);
         prop_assert_eq!(written.left_out, Vec::<String>::new());
         // The computed delta always suffices. Embedding the entire state is only a fallback.

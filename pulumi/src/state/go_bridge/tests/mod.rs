@@ -15,7 +15,7 @@ use serde_json::{Value as Json, json};
 use super::DELTA;
 use crate::Conventions::GoBridge;
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::state::{Kept, META, StateError, Stored, read, write};
+use crate::state::{DecodedState, META, StateError, StateMetadata, read, write};
 
 /// The name table of a resource with that block.
 fn names(block: Block) -> Arc<ObjectNames> {
@@ -52,20 +52,22 @@ fn properties(json: &Json) -> PropertyMap {
 }
 
 /// Property values as JSON, where `{"secret": …}` is a secret.
-fn shown(value: &PropertyValue) -> Json {
+fn to_display_json(value: &PropertyValue) -> Json {
     match value {
         PropertyValue::Null => Json::Null,
         PropertyValue::Bool(value) => json!(value),
         PropertyValue::Number(double) => crate::state::raw::number(*double),
         PropertyValue::String(text) => json!(text),
-        PropertyValue::Array(items) => items.iter().map(shown).collect(),
-        PropertyValue::Object(entries) => entries.iter().map(|(name, value)| (name.clone(), shown(value))).collect(),
-        PropertyValue::Secret(inner) => json!({ "secret": shown(inner) }),
+        PropertyValue::Array(items) => items.iter().map(to_display_json).collect(),
+        PropertyValue::Object(entries) => {
+            entries.iter().map(|(name, value)| (name.clone(), to_display_json(value))).collect()
+        }
+        PropertyValue::Secret(inner) => json!({ "secret": to_display_json(inner) }),
         other => panic!("{other:?} in a state"),
     }
 }
 
 /// The state that was stored, by the schema that it was stored with.
-fn state(stored: &Stored, names: &ObjectNames) -> Value {
+fn state(stored: &DecodedState, names: &ObjectNames) -> Value {
     json::decode(&stored.raw, &names.object_type()).expect("a state of the schema")
 }

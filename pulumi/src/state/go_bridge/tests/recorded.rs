@@ -2,13 +2,13 @@
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::Attribute;
-use denobridge_test_fixtures::recorded::recorded;
+use denobridge_test_fixtures::recorded::read_recording;
 use denobridge_test_fixtures::wire;
 
 use super::*;
 
 /// What is stored after reading and writing.
-fn written_again(outputs: &PropertyMap, names: &ObjectNames) -> PropertyMap {
+fn round_trip(outputs: &PropertyMap, names: &ObjectNames) -> PropertyMap {
     let stored = read(GoBridge, outputs, names).expect("reads");
     let value = crate::translate::align::with_marks_of(&state(&stored, names), &stored.value);
     write(GoBridge, &value, names, &stored.kept).outputs
@@ -22,17 +22,21 @@ fn check_stack(reply: &[u8], provider: &str, resources: &str) -> usize {
         let token = resource["type"].as_str().expect("a token");
         let names = &package.names.resource(token).expect("a resource").fields;
         let outputs = properties(&resource["outputs"]);
-        let again = written_again(&outputs, names);
-        assert_eq!(shown(&PropertyValue::Object(again)), shown(&PropertyValue::Object(outputs)), "{token}");
+        let again = round_trip(&outputs, names);
+        assert_eq!(
+            to_display_json(&PropertyValue::Object(again)),
+            to_display_json(&PropertyValue::Object(outputs)),
+            "{token}"
+        );
     }
     resources.len()
 }
 
 #[test]
 fn recorded_stacks_round_trip() {
-    let time = &recorded("time", "provider-schema.pb");
+    let time = &read_recording("time", "provider-schema.pb");
     assert_eq!(check_stack(time, "time", include_str!("data/time.json")), 5);
-    let random = &recorded("random", "provider-schema.pb");
+    let random = &read_recording("random", "provider-schema.pb");
     assert_eq!(check_stack(random, "random", include_str!("data/random.json")), 8);
 }
 
@@ -69,7 +73,7 @@ fn recorded_responses_round_trip() {
         include_str!("data/primitive-import.json"),
     ] {
         let reply: Json = serde_json::from_str(reply).expect("JSON");
-        let again = written_again(&properties(&reply["properties"]), &names);
-        assert_eq!(shown(&PropertyValue::Object(again).without_secrets()), reply["properties"]);
+        let again = round_trip(&properties(&reply["properties"]), &names);
+        assert_eq!(to_display_json(&PropertyValue::Object(again).without_secrets()), reply["properties"]);
     }
 }

@@ -10,7 +10,7 @@ use denobridge_integrations::process::{Failure, Limits};
 use denobridge_integrations::protocol::{Action, Filter, ShutdownReason, Status};
 use serde_json::{Value as Json, json};
 
-use crate::support::{FAKE, Fake, eventually, lives};
+use crate::support::{FAKE_PROGRAM, FakeIntegration, is_group_alive, wait_until};
 
 fn params() -> Arc<str> {
     r#"{"resource":{"type":"time_static"}}"#.into()
@@ -22,7 +22,7 @@ async fn plan(client: &denobridge_integrations::process::Client) -> Result<Statu
 
 #[tokio::test]
 async fn initializes_single_process_first() {
-    let fake = Fake::new(json!({"initialize": {"delay": 100}}));
+    let fake = FakeIntegration::new(json!({"initialize": {"delay": 100}}));
     let client = fake.client();
     let calls = (0..20).map(|_| plan(&client));
     let results = futures::future::join_all(calls).await;
@@ -40,7 +40,7 @@ async fn initializes_single_process_first() {
 async fn calls_configured_subscribed_and_available_hooks() {
     let subscribed = json!(["pre-plan", "post_plan_resource", "pre-invoke-action", "pre-destroy"]);
     let result = json!({"name": "x", "version": "1", "subscribed_hooks": subscribed, "future": true});
-    let mut fake = Fake::new(json!({"initialize": {"result": result}}));
+    let mut fake = FakeIntegration::new(json!({"initialize": {"result": result}}));
     fake.integration.hooks = Some([Hook::PrePlan, Hook::PreApply, Hook::PreInvokeAction].into());
     let client = fake.client();
     for hook in Hook::ALL {
@@ -48,7 +48,7 @@ async fn calls_configured_subscribed_and_available_hooks() {
     }
     assert_eq!(client.take_remarks(), ["ignoring subscriptions to unknown hooks: `pre-destroy`"]);
     assert_eq!(client.take_remarks(), Vec::<String>::new());
-    let without = Fake::new(json!({"initialize": {"result": result}}));
+    let without = FakeIntegration::new(json!({"initialize": {"result": result}}));
     assert_eq!(without.client().wants(Hook::PostPlan, None, None).await, Ok(true), "all that it subscribed to");
 }
 
@@ -56,7 +56,7 @@ async fn calls_configured_subscribed_and_available_hooks() {
 async fn respects_event_filter() {
     let filter = Filter { types: Some(vec!["a".into()]), actions: Some(vec![Action::Delete]) };
     let result = json!({"name": "x", "version": "1", "subscribed_hooks": ["pre-apply"], "filter": filter});
-    let fake = Fake::new(json!({"initialize": {"result": result}}));
+    let fake = FakeIntegration::new(json!({"initialize": {"result": result}}));
     let client = fake.client();
     assert_eq!(client.wants(Hook::PreApply, Some("a"), Some(Action::Delete)).await, Ok(true));
     assert_eq!(client.wants(Hook::PreApply, Some("b"), Some(Action::Delete)).await, Ok(false));
@@ -66,18 +66,19 @@ async fn respects_event_filter() {
 #[tokio::test]
 async fn startup_failure_disables_and_reports_once() {
     let version = json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": 2});
-    let mut absent = Fake::new(json!({}));
+    let mut absent = FakeIntegration::new(json!({}));
     absent.integration.program = Program::Command(vec!["/nonexistent/program".into()]);
-    let mut silent = Fake::new(json!({"initialize": {"silent": true, "stderr": "loading"}})).timeout(1500);
+    let mut silent =
+        FakeIntegration::new(json!({"initialize": {"silent": true, "stderr": "loading"}})).with_timeout(1500);
     silent.limits.start = Duration::from_millis(100);
     let mut told = Vec::new();
     for fake in [
-        Fake::new(json!({"initialize": {"result": version}})),
+        FakeIntegration::new(json!({"initialize": {"result": version}})),
         absent,
         silent,
-        Fake::new(json!({"initialize": {"stderr": "no licence\nin /etc", "die": 3}})),
-        Fake::new(json!({"initialize": {"error": {"code": -32000, "message": "no licence"}}})),
-        Fake::new(json!({"initialize": {"line": "Policy daemon 1.2 ready"}})),
+        FakeIntegration::new(json!({"initialize": {"stderr": "no licence\nin /etc", "die": 3}})),
+        FakeIntegration::new(json!({"initialize": {"error": {"code": -32000, "message": "no licence"}}})),
+        FakeIntegration::new(json!({"initialize": {"line": "Policy daemon 1.2 ready"}})),
     ] {
         let client = fake.client();
         let failure = client.wants(Hook::PrePlan, None, None).await.unwrap_err();
@@ -85,17 +86,17 @@ async fn startup_failure_disables_and_reports_once() {
         let because = Arc::new(failure);
         assert_eq!(plan(&client).await, Err(Failure::Disabled { because: Arc::clone(&because) }));
         assert_eq!(client.wants(Hook::PreApply, None, None).await, Err(Failure::Disabled { because }));
-        for process in fake.processes() {
-            eventually("the process is gone", || !lives(process)).await;
+        for process in fake.process_ids() {
+            wait_until("the process is gone", || !is_group_alive(process)).await;
         }
-        assert!(fake.processes().len() <= 1, "it is not started again");
+        assert!(fake.process_ids().len() <= 1, "it is not started again");
     }
     insta::assert_snapshot!(told.join("\n"));
 }
 
 #[tokio::test]
 async fn only_one_waiter_receives_startup_error() {
-    let fake = Fake::new(json!({"initialize": {"delay": 50, "error": {"code": 1, "message": "no"}}}));
+    let fake = FakeIntegration::new(json!({"initialize": {"delay": 50, "error": {"code": 1, "message": "no"}}}));
     let client = fake.client();
     let results = futures::future::join_all((0..5).map(|_| client.wants(Hook::PrePlan, None, None))).await;
     let disabled = results.iter().filter(|result| matches!(result, Err(Failure::Disabled { .. }))).count();
@@ -104,7 +105,7 @@ async fn only_one_waiter_receives_startup_error() {
 
 #[tokio::test]
 async fn starts_on_first_use() {
-    let mut fake = Fake::new(json!({}));
+    let mut fake = FakeIntegration::new(json!({}));
     fake.integration.hooks = Some([Hook::PreApply].into());
     let client = fake.client();
     assert_eq!(client.wants(Hook::PrePlan, None, None).await, Ok(false));
@@ -118,14 +119,14 @@ async fn starts_on_first_use() {
 
 #[tokio::test]
 async fn shutdown_notifies_and_kills_descendants() {
-    let fake = Fake::new(json!({"initialize": {"fork": true}}));
+    let fake = FakeIntegration::new(json!({"initialize": {"fork": true}}));
     let client = fake.client();
     plan(&client).await.unwrap();
     client.shutdown(ShutdownReason::Interrupted).await;
     assert_eq!(fake.received().last().unwrap()["params"], json!({"reason": "interrupted"}));
     // It holds the streams open.
-    eventually("what it has started is gone, too", || !lives(fake.processes()[0])).await;
-    assert!(fake.log.has("exited (exit status: 0)"), "{:?}", fake.log.lines());
+    wait_until("what it has started is gone, too", || !is_group_alive(fake.process_ids()[0])).await;
+    assert!(fake.log.contains("exited (exit status: 0)"), "{:?}", fake.log.lines());
     assert_eq!(plan(&client).await, Err(Failure::ShutDown));
     client.shutdown(ShutdownReason::Complete).await;
     assert_eq!(fake.methods(), ["started", "initialize", "pre_plan_resource", "shutdown"]);
@@ -137,10 +138,10 @@ async fn shutdown_escalates_to_sigkill() {
     assert!(limits.grace + limits.termination < Duration::from_secs(3), "a stubborn child is gone within 3 s");
     let limits = Limits { grace: Duration::from_millis(200), termination: Duration::from_millis(100), ..limits };
     for (trap, how) in [("", "SIGTERM"), ("trap '' TERM; ", "SIGKILL")] {
-        let mut fake = Fake::new(json!({"shutdown": {"stay": true}}));
+        let mut fake = FakeIntegration::new(json!({"shutdown": {"stay": true}}));
         let Program::Command(words) = &mut fake.integration.program else { panic!() };
         let behaviour = words[1].clone();
-        *words = ["sh", "-c", &format!("{trap}exec \"$0\" \"$1\""), FAKE, &behaviour].map(str::to_owned).into();
+        *words = ["sh", "-c", &format!("{trap}exec \"$0\" \"$1\""), FAKE_PROGRAM, &behaviour].map(str::to_owned).into();
         fake.limits = limits.clone();
         if how == "SIGTERM" {
             fake.limits.termination = Duration::from_secs(30);
@@ -148,36 +149,37 @@ async fn shutdown_escalates_to_sigkill() {
         let client = fake.client();
         plan(&client).await.unwrap();
         client.shutdown(ShutdownReason::Complete).await;
-        assert!(!lives(fake.processes()[0]));
+        assert!(!is_group_alive(fake.process_ids()[0]));
         let expected = if how == "SIGTERM" { "(signal: 15 (SIGTERM))" } else { "ignored SIGTERM" };
-        assert!(fake.log.has(expected), "{:?}", fake.log.lines());
+        assert!(fake.log.contains(expected), "{:?}", fake.log.lines());
     }
 }
 
 #[tokio::test]
 async fn exits_when_client_is_dropped() {
-    let fake = Fake::new(json!({"initialize": {"fork": true}, "pre_apply_resource": {"silent": true}}));
+    let fake = FakeIntegration::new(json!({"initialize": {"fork": true}, "pre_apply_resource": {"silent": true}}));
     let client = fake.client();
     plan(&client).await.unwrap();
     drop(client);
-    eventually("the group is gone", || !lives(fake.processes()[0])).await;
+    wait_until("the group is gone", || !is_group_alive(fake.process_ids()[0])).await;
 
-    let fake = Fake::new(json!({"initialize": {"silent": true}}));
+    let fake = FakeIntegration::new(json!({"initialize": {"silent": true}}));
     let client = fake.client();
     let starting = tokio::spawn({
         let client = Arc::clone(&client);
         async move { client.wants(Hook::PrePlan, None, None).await }
     });
-    eventually("it is starting", || fake.methods().len() == 2).await;
+    wait_until("it is starting", || fake.methods().len() == 2).await;
     client.shutdown(ShutdownReason::Interrupted).await;
     assert_eq!(starting.await.unwrap(), Err(Failure::ShutDown));
-    eventually("the group is gone", || !lives(fake.processes()[0])).await;
+    wait_until("the group is gone", || !is_group_alive(fake.process_ids()[0])).await;
 }
 
 #[tokio::test]
 async fn discards_late_response() {
     let late = json!({"delay": 1500, "result": {"status": "fail"}});
-    let fake = Fake::new(json!({"pre_plan_resource": [late, {"result": {"status": "warn"}}]})).timeout(1000);
+    let fake =
+        FakeIntegration::new(json!({"pre_plan_resource": [late, {"result": {"status": "warn"}}]})).with_timeout(1000);
     let client = fake.client();
     let failure = plan(&client).await.unwrap_err();
     assert_eq!(
@@ -185,7 +187,7 @@ async fn discards_late_response() {
         "`pre_plan_resource` timed out after 1s\nhint: increase the integration's `timeout`"
     );
     assert_eq!(plan(&client).await, Ok(Status::Warn));
-    eventually("it answers late", || fake.log.has("ignoring late response to request 2")).await;
+    wait_until("it answers late", || fake.log.contains("ignoring late response to request 2")).await;
     assert_eq!(plan(&client).await, Ok(Status::Warn));
     let cancel = fake.received().into_iter().find(|line| line["method"] == "cancel").unwrap();
     assert_eq!(cancel, json!({"jsonrpc": "2.0", "method": "cancel", "params": {"id": 2}}));
@@ -194,12 +196,12 @@ async fn discards_late_response() {
 /// Stray output before the `initialize` response is reported whether it precedes or follows the request.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reports_stray_output_before_initialize() {
-    let answers = format!("echo ready; read a; echo '{READY}'; exec cat > /dev/null");
+    let answers = format!("echo ready; read a; echo '{INITIALIZE_RESPONSE}'; exec cat > /dev/null");
     for script in
         ["echo ready; exec cat > /dev/null", "read a; echo ready; exec cat > /dev/null", "echo ready", &answers]
     {
         for round in 0..10 {
-            let mut fake = Fake::new(json!({})).timeout(300);
+            let mut fake = FakeIntegration::new(json!({})).with_timeout(300);
             fake.integration.program = Program::Command(["sh", "-c", script].map(str::to_owned).into());
             let failure = fake.client().start().await.unwrap_err().to_string();
             assert!(failure.ends_with("(use stderr for logging): ready"), "{script} ({round}): {failure}");
@@ -210,7 +212,7 @@ async fn reports_stray_output_before_initialize() {
 #[tokio::test]
 async fn repeated_timeouts_disable_soft_integration() {
     let silent = json!({"pre_plan_resource": {"silent": true}});
-    let mut fake = Fake::new(silent.clone()).timeout(100);
+    let mut fake = FakeIntegration::new(silent.clone()).with_timeout(100);
     fake.integration.give_up_after = 2;
     let client = fake.client();
     let late = Failure::Timeout { method: "pre_plan_resource", limit: Duration::from_millis(100) };
@@ -227,19 +229,19 @@ async fn repeated_timeouts_disable_soft_integration() {
     );
     assert_eq!(client.call(Hook::PreApply, &params()).await.unwrap_err(), told, "at no hook");
     let asked = fake.methods().iter().filter(|method| *method == "pre_plan_resource").count();
-    assert_eq!((asked, fake.processes().len()), (2, 1));
-    assert!(lives(fake.processes()[0]));
+    assert_eq!((asked, fake.process_ids().len()), (2, 1));
+    assert!(is_group_alive(fake.process_ids()[0]));
     client.shutdown(ShutdownReason::Complete).await;
     assert_eq!(fake.methods().last().unwrap(), "shutdown", "it is told that it is over, as any other");
-    assert!(!lives(fake.processes()[0]));
+    assert!(!is_group_alive(fake.process_ids()[0]));
 
     // An integration stays enabled if it responds in between, is hard, or sets `give_up_after = 0`.
     let now_and_then = json!({"pre_plan_resource": [{"silent": true}, {}, {"silent": true}, {}]});
-    let mut patient = Fake::new(silent.clone()).timeout(100);
+    let mut patient = FakeIntegration::new(silent.clone()).with_timeout(100);
     patient.integration.give_up_after = 0;
-    let mut hard = Fake::new(silent).timeout(100);
+    let mut hard = FakeIntegration::new(silent).with_timeout(100);
     hard.integration.fail_mode = FailMode::Hard;
-    let mut sometimes = Fake::new(now_and_then).timeout(300);
+    let mut sometimes = FakeIntegration::new(now_and_then).with_timeout(300);
     sometimes.integration.give_up_after = 2;
     for fake in [patient, hard, sometimes] {
         let client = fake.client();
@@ -253,18 +255,18 @@ async fn repeated_timeouts_disable_soft_integration() {
 
 #[tokio::test]
 async fn dropping_call_cancels_request() {
-    let fake = Fake::new(json!({"pre_plan_resource": {"silent": true}}));
+    let fake = FakeIntegration::new(json!({"pre_plan_resource": {"silent": true}}));
     let client = fake.client();
     tokio::select! {
         result = plan(&client) => panic!("unexpected response: {result:?}"),
-        () = eventually("the request arrives", || fake.methods().len() == 3) => {}
+        () = wait_until("the request arrives", || fake.methods().len() == 3) => {}
     }
-    eventually("it is told", || fake.methods().contains(&"cancel".to_owned())).await;
+    wait_until("it is told", || fake.methods().contains(&"cancel".to_owned())).await;
 }
 
 #[tokio::test]
 async fn blocked_stdin_respects_timeout() {
-    let mut fake = Fake::new(json!({"pre_plan_resource": {"stop_reading": true}})).timeout(200);
+    let mut fake = FakeIntegration::new(json!({"pre_plan_resource": {"stop_reading": true}})).with_timeout(200);
     fake.limits.grace = Duration::from_millis(100);
     fake.integration.give_up_after = 0;
     let client = fake.client();
@@ -274,12 +276,12 @@ async fn blocked_stdin_respects_timeout() {
     assert!(results.iter().all(|result| matches!(result, Err(Failure::Timeout { .. }))), "{results:?}");
     assert!(Arc::strong_count(&large) <= 2, "nothing waits to be written but what has been begun");
     client.shutdown(ShutdownReason::Complete).await;
-    assert!(!lives(fake.processes()[0]));
+    assert!(!is_group_alive(fake.process_ids()[0]));
 }
 
 #[tokio::test]
 async fn restarts_after_crash_on_first_call() {
-    let fake = Fake::new(json!({"pre_plan_resource": [{"die": 1}, {}]}));
+    let fake = FakeIntegration::new(json!({"pre_plan_resource": [{"die": 1}, {}]}));
     let client = fake.client();
     assert_eq!(plan(&client).await, Ok(Status::Pass));
     let life = ["started", "initialize", "pre_plan_resource"];
@@ -288,11 +290,12 @@ async fn restarts_after_crash_on_first_call() {
 
 #[tokio::test]
 async fn disables_after_two_restarts() {
-    let fake = Fake::new(json!({"pre_plan_resource": {"stderr": "panic: \u{1b}[1mno rules\u{1b}[0m", "die": 70}}));
+    let fake =
+        FakeIntegration::new(json!({"pre_plan_resource": {"stderr": "panic: \u{1b}[1mno rules\u{1b}[0m", "die": 70}}));
     let client = fake.client();
     let failure = plan(&client).await.unwrap_err();
     let next = plan(&client).await.unwrap_err();
-    assert_eq!(fake.processes().len(), 3);
+    assert_eq!(fake.process_ids().len(), 3);
     let last = plan(&client).await.unwrap_err();
     assert!(matches!(last, Failure::Disabled { .. }));
     insta::assert_snapshot!(format!("{failure}\n{next}\n{last}"));
@@ -300,18 +303,20 @@ async fn disables_after_two_restarts() {
 
 #[tokio::test]
 async fn restarts_after_exit_between_calls() {
-    let fake = Fake::new(json!({"pre_plan_resource": {"line": "{\"id\":$id,\"result\":{\"status\":\"pass\"}}"}}));
+    let fake =
+        FakeIntegration::new(json!({"pre_plan_resource": {"line": "{\"id\":$id,\"result\":{\"status\":\"pass\"}}"}}));
     let client = fake.client();
     assert_eq!(plan(&client).await, Ok(Status::Pass));
-    nix::sys::signal::kill(nix::unistd::Pid::from_raw(fake.processes()[0]), nix::sys::signal::SIGKILL).unwrap();
-    eventually("its end is noticed", || fake.log.has("SIGKILL")).await;
+    nix::sys::signal::kill(nix::unistd::Pid::from_raw(fake.process_ids()[0]), nix::sys::signal::SIGKILL).unwrap();
+    wait_until("its end is noticed", || fake.log.contains("SIGKILL")).await;
     assert_eq!(plan(&client).await, Ok(Status::Pass));
-    assert_eq!(fake.processes().len(), 2);
+    assert_eq!(fake.process_ids().len(), 2);
 }
 
 #[tokio::test]
 async fn restart_respects_call_timeout() {
-    let fake = Fake::new(json!({"initialize": [{}, {"silent": true}], "pre_plan_resource": {"die": 1}})).timeout(2000);
+    let fake = FakeIntegration::new(json!({"initialize": [{}, {"silent": true}], "pre_plan_resource": {"die": 1}}))
+        .with_timeout(2000);
     let failure = plan(&fake.client()).await.unwrap_err();
     assert!(matches!(failure, Failure::Crashed { restarts: 1, .. }), "{failure:?}");
 }
@@ -331,24 +336,24 @@ async fn invalid_response_fails_only_current_call() {
         json!({"result": null}),
         json!({"error": {"code": -32000, "message": "rules\nare broken"}}),
     ] {
-        let fake = Fake::new(json!({"pre_plan_resource": [step, {}]}));
+        let fake = FakeIntegration::new(json!({"pre_plan_resource": [step, {}]}));
         let client = fake.client();
         told.push(plan(&client).await.unwrap_err().to_string());
         assert_eq!(plan(&client).await, Ok(Status::Pass), "the same process goes on");
-        assert_eq!(fake.processes().len(), 1);
+        assert_eq!(fake.process_ids().len(), 1);
     }
     insta::assert_snapshot!(told.join("\n"));
 }
 
 #[tokio::test]
 async fn restarts_after_oversized_line() {
-    let mut fake = Fake::new(json!({"pre_plan_resource": [{"oversize": 300_000}, {}]}));
+    let mut fake = FakeIntegration::new(json!({"pre_plan_resource": [{"oversize": 300_000}, {}]}));
     fake.limits.line = 100_000;
     let client = fake.client();
     let failure = plan(&client).await.unwrap_err();
     assert!(failure.to_string().contains("line exceeds the limit of 100000 bytes: xxx"), "{failure}");
     assert_eq!(plan(&client).await, Ok(Status::Pass));
-    assert_eq!(fake.processes().len(), 2);
+    assert_eq!(fake.process_ids().len(), 2);
     let long: Arc<str> = "x".repeat(100_000).into();
     let failure = client.call(Hook::PrePlan, &long).await.unwrap_err();
     assert_eq!(
@@ -361,12 +366,12 @@ async fn restarts_after_oversized_line() {
 #[tokio::test]
 async fn stdout_flood_kills_integration() {
     let flood = json!({"stream": "stdout", "line": "noise", "times": 1_000_000});
-    let fake = Fake::new(json!({"pre_plan_resource": [{"flood": flood}, {}]}));
+    let fake = FakeIntegration::new(json!({"pre_plan_resource": [{"flood": flood}, {}]}));
     let client = fake.client();
     assert!(matches!(plan(&client).await, Err(Failure::Protocol { .. })));
-    eventually("it is ended", || fake.log.has("was killed because it sent too many invalid messages")).await;
+    wait_until("it is ended", || fake.log.contains("was killed because it sent too many invalid messages")).await;
     assert_eq!(plan(&client).await, Ok(Status::Pass));
-    assert_eq!(fake.processes().len(), 2);
+    assert_eq!(fake.process_ids().len(), 2);
 }
 
 #[tokio::test]
@@ -376,7 +381,7 @@ async fn rate_limits_log_flood() {
         ("stdout", json!({"method": "log", "params": {"level": "info", "message": "noise"}}).to_string()),
     ] {
         let flood = json!({"stream": stream, "line": line, "times": 50_000});
-        let mut fake = Fake::new(json!({"pre_plan_resource": {"flood": flood}}));
+        let mut fake = FakeIntegration::new(json!({"pre_plan_resource": {"flood": flood}}));
         (fake.limits.log_burst, fake.limits.log_rate) = (20, 1);
         let client = fake.client();
         assert_eq!(plan(&client).await, Ok(Status::Pass), "its answer comes all the same");
@@ -390,22 +395,22 @@ async fn rate_limits_log_flood() {
 #[tokio::test]
 async fn logs_messages_as_single_lines() {
     let step = json!({"stderr": "one\u{1b}[1m\ntwo", "log": {"level": "WARN", "message": "three\nfour"}});
-    let fake = Fake::new(json!({"pre_plan_resource": step}));
+    let fake = FakeIntegration::new(json!({"pre_plan_resource": step}));
     let client = fake.client();
     plan(&client).await.unwrap();
     client.shutdown(ShutdownReason::Complete).await;
     assert!(
         fake.log
-            .at(LogLevel::Debug)
+            .lines_at(LogLevel::Debug)
             .starts_with(&["integration.fake: one", "integration.fake: two"].map(str::to_owned))
     );
-    assert_eq!(fake.log.at(LogLevel::Warn), ["integration.fake: three four"]);
+    assert_eq!(fake.log.lines_at(LogLevel::Warn), ["integration.fake: three four"]);
 }
 
 #[tokio::test]
 async fn drops_unimplemented_hook() {
     let unknown = json!({"error": {"code": -32601, "message": "what?"}});
-    let fake = Fake::new(json!({"pre_plan_resource": unknown}));
+    let fake = FakeIntegration::new(json!({"pre_plan_resource": unknown}));
     let client = fake.client();
     assert_eq!(client.wants(Hook::PrePlan, None, None).await, Ok(true));
     assert_eq!(futures::future::join(plan(&client), plan(&client)).await, (Ok(Status::Pass), Ok(Status::Pass)));
@@ -419,7 +424,7 @@ async fn drops_unimplemented_hook() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn limits_concurrent_calls_to_sixteen() {
-    let mut fake = Fake::new(json!({"*": {"delay": 1}}));
+    let mut fake = FakeIntegration::new(json!({"*": {"delay": 1}}));
     // Counting the times takes the fake longer, the more there have been.
     let Program::Command(words) = &mut fake.integration.program else { panic!() };
     words[1] = json!({"on": {"post_plan_resource": {"delay": 1}}}).to_string();
@@ -439,8 +444,9 @@ async fn accepts_out_of_order_responses() {
     // The first request only receives its response after a third request, which follows the second response.
     let respond = |id, status| format!("echo '{}'", json!({"id": id, "result": {"status": status}}));
     let (first, second, third) = (respond(2, "fail"), respond(3, "warn"), respond(4, "pass"));
-    let script = format!("read a; echo '{READY}'; read a; read a; {second}; read a; {first}; {third}; read a");
-    let mut fake = Fake::new(json!({}));
+    let script =
+        format!("read a; echo '{INITIALIZE_RESPONSE}'; read a; read a; {second}; read a; {first}; {third}; read a");
+    let mut fake = FakeIntegration::new(json!({}));
     fake.integration.program = Program::Command(vec!["sh".into(), "-c".into(), script]);
     let client = fake.client();
     client.wants(Hook::PrePlan, None, None).await.unwrap();
@@ -460,7 +466,7 @@ async fn accepts_out_of_order_responses() {
     assert_eq!(*order.lock().unwrap(), [Status::Warn, Status::Fail]);
 }
 
-fn noise(seed: &mut u64) -> Vec<u8> {
+fn random_line(seed: &mut u64) -> Vec<u8> {
     let mut next = || {
         // The generator of Marsaglia, which needs no library.
         *seed ^= *seed << 13;
@@ -494,12 +500,13 @@ async fn survives_random_output() {
     let folder = tempfile::tempdir().unwrap();
     let mut seed = 88_172_645_463_325_252;
     for round in 0..10 {
-        let mut text: Vec<u8> = (0..60).flat_map(|_| [noise(&mut seed), b"\n".to_vec()].concat()).collect();
+        let mut text: Vec<u8> = (0..60).flat_map(|_| [random_line(&mut seed), b"\n".to_vec()].concat()).collect();
         text.retain(|byte| *byte != 0 || round % 2 == 0);
         let file = folder.path().join(format!("{round}"));
         std::fs::write(&file, text).unwrap();
-        let mut fake = Fake::new(json!({})).timeout(300);
-        let script = format!("read a; echo '{READY}'; read b; cat {}; exec cat > /dev/null", file.display());
+        let mut fake = FakeIntegration::new(json!({})).with_timeout(300);
+        let script =
+            format!("read a; echo '{INITIALIZE_RESPONSE}'; read b; cat {}; exec cat > /dev/null", file.display());
         fake.integration.program = Program::Command(vec!["sh".into(), "-c".into(), script]);
         fake.limits.grace = Duration::from_millis(100);
         let client = fake.client();
@@ -512,12 +519,14 @@ async fn survives_random_output() {
 }
 
 /// An answer to `initialize`.
-const READY: &str = r#"{"id":1,"result":{"name":"x","version":"1","subscribed_hooks":["pre-plan"]}}"#;
+const INITIALIZE_RESPONSE: &str = r#"{"id":1,"result":{"name":"x","version":"1","subscribed_hooks":["pre-plan"]}}"#;
 
 #[tokio::test]
 async fn closing_stdin_or_stdout_kills_the_integration() {
-    for steps in [format!("exec <&-; echo '{READY}'"), format!("echo '{READY}'; read a; exec >&-")] {
-        let mut fake = Fake::new(json!({}));
+    for steps in
+        [format!("exec <&-; echo '{INITIALIZE_RESPONSE}'"), format!("echo '{INITIALIZE_RESPONSE}'; read a; exec >&-")]
+    {
+        let mut fake = FakeIntegration::new(json!({}));
         fake.limits.restarts = 0;
         fake.integration.program =
             Program::Command(vec!["sh".into(), "-c".into(), format!("read a; {steps}; sleep 60")]);
@@ -529,7 +538,7 @@ async fn closing_stdin_or_stdout_kills_the_integration() {
 #[tokio::test]
 async fn ignores_unknown_fields() {
     let result = json!({"status": "warn", "message": "a", "messages": ["b"], "metadata": {"k": [1]}, "later": {}});
-    let fake = Fake::new(json!({"pre_plan_resource": {"result": result}}));
+    let fake = FakeIntegration::new(json!({"pre_plan_resource": {"result": result}}));
     let result = fake.client().call(Hook::PrePlan, &params()).await.unwrap();
     assert_eq!(denobridge_integrations::process::lines(&result), ["a", "b"]);
     assert_eq!(result.metadata.map(Json::Object), Some(json!({"k": [1]})));
@@ -537,7 +546,7 @@ async fn ignores_unknown_fields() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sequential_calls_are_fast() {
-    let mut fake = Fake::new(json!({}));
+    let mut fake = FakeIntegration::new(json!({}));
     let Program::Command(words) = &mut fake.integration.program else { panic!() };
     words.truncate(1);
     let client = fake.client();

@@ -19,46 +19,52 @@ use nix::unistd::Pid;
 use serde_json::{Map, Value as Json, json};
 
 /// The program.
-pub const FAKE: &str = env!("CARGO_BIN_EXE_fake-integration");
+pub const FAKE_PROGRAM: &str = env!("CARGO_BIN_EXE_fake-integration");
 
 /// A fake integration with a folder of its own.
-pub struct Fake {
+pub struct FakeIntegration {
     folder: tempfile::TempDir,
     pub log: Arc<Log>,
     pub integration: Integration,
     pub limits: Limits,
 }
 
-impl Fake {
+impl FakeIntegration {
     /// One that behaves so (see `src/main.rs`), with a time limit that no test should reach.
     pub fn new(on: Json) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let record = folder.path().join("record");
         let behaviour = json!({"record": record, "on": on});
-        let command = vec![FAKE.to_owned(), behaviour.to_string()];
+        let command = vec![FAKE_PROGRAM.to_owned(), behaviour.to_string()];
         let integration = integration(Program::Command(command), folder.path());
         let limits = Limits { start: Duration::from_secs(30), grace: Duration::from_secs(30), ..Limits::default() };
         Self { folder, log: Arc::default(), integration, limits }
     }
 
     /// With this time limit for its calls.
-    pub fn timeout(mut self, milliseconds: u64) -> Self {
+    pub fn with_timeout(mut self, milliseconds: u64) -> Self {
         self.integration.timeout = Duration::from_millis(milliseconds);
         self
     }
 
     pub fn client(&self) -> Arc<Client> {
         let integration = Arc::new(self.integration.clone());
-        Client::new(integration, Arc::new(TestLauncher), hello(), self.limits.clone(), Arc::clone(&self.log) as _)
+        Client::new(
+            integration,
+            Arc::new(TestLauncher),
+            initialize_params(),
+            self.limits.clone(),
+            Arc::clone(&self.log) as _,
+        )
     }
 
-    pub fn record(&self) -> PathBuf {
+    pub fn record_path(&self) -> PathBuf {
         self.folder.path().join("record")
     }
 
     /// What its processes have read, with a line for the start of each.
     pub fn received(&self) -> Vec<Json> {
-        let text = std::fs::read_to_string(self.record()).unwrap_or_default();
+        let text = std::fs::read_to_string(self.record_path()).unwrap_or_default();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
@@ -69,19 +75,19 @@ impl Fake {
     }
 
     /// The numbers of its processes.
-    pub fn processes(&self) -> Vec<i32> {
+    pub fn process_ids(&self) -> Vec<i32> {
         let number = |line: Json| line["started"].as_i64().and_then(|number| i32::try_from(number).ok());
         self.received().into_iter().filter_map(number).collect()
     }
 }
 
 /// Whether any member of the group lives.
-pub fn lives(group: i32) -> bool {
+pub fn is_group_alive(group: i32) -> bool {
     killpg(Pid::from_raw(group), None).is_ok()
 }
 
 /// Waits until it is true, for a minute at most.
-pub async fn eventually(what: &str, is_true: impl Fn() -> bool) {
+pub async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
     for _ in 0..6000 {
         if is_true() {
             return;
@@ -96,7 +102,7 @@ pub fn integration(program: Program, directory: &Path) -> Integration {
     Integration { timeout: Duration::from_secs(30), settings, ..Integration::new("fake", program, directory) }
 }
 
-pub fn hello() -> Initialize {
+pub fn initialize_params() -> Initialize {
     Initialize {
         core_version: "0.1.0".into(),
         protocol_version: PROTOCOL_VERSION,
@@ -158,11 +164,11 @@ impl Log {
         self.0.lock().unwrap().iter().map(|(_, line)| line.clone()).collect()
     }
 
-    pub fn has(&self, text: &str) -> bool {
+    pub fn contains(&self, text: &str) -> bool {
         self.lines().iter().any(|line| line.contains(text))
     }
 
-    pub fn at(&self, level: LogLevel) -> Vec<String> {
+    pub fn lines_at(&self, level: LogLevel) -> Vec<String> {
         self.0.lock().unwrap().iter().filter(|(of, _)| *of == level).map(|(_, line)| line.clone()).collect()
     }
 }

@@ -17,7 +17,7 @@ pub use schema::{AttributeSpec, BlockSpec, NestedBlockSpec, NestingSpec};
 #[serde(deny_unknown_fields)]
 pub struct ProviderFile {
     /// The plugin protocol version: 5 or 6.
-    #[serde(default = "six")]
+    #[serde(default = "default_protocol")]
     pub protocol: u8,
     /// The configuration schema.
     #[serde(default)]
@@ -48,7 +48,7 @@ pub struct ProviderFile {
     pub crash_on_absent_values: bool,
 }
 
-fn six() -> u8 {
+fn default_protocol() -> u8 {
     6
 }
 

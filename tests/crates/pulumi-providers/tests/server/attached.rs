@@ -12,24 +12,24 @@ use denobridge_pulumi::{PackageError, PackageSource, Parameter, ServedPackage, p
 use serde_json::json;
 use tonic::Code;
 
-use crate::support::{HANG_GUARD, apply_started, connect, object, start, urn};
-use denobridge_pulumi_providers::demo::{Demo, Source};
+use crate::support::{HANG_TIMEOUT, connect, object, start, urn, wait_for_apply_start};
+use denobridge_pulumi_providers::demo::{Demo, DemoSource};
 use denobridge_pulumi_providers::kinds::{self, Journal};
 
 /// Makes a demo for whoever asks.
 #[derive(Default)]
-struct Demos(Mutex<Vec<Arc<Demo>>>);
+struct DemoFactory(Mutex<Vec<Arc<Demo>>>);
 
 #[async_trait]
-impl PackageSource for Demos {
+impl PackageSource for DemoFactory {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
         let demo = Arc::new(Demo::default());
         self.0.lock().expect("lock").push(Arc::clone(&demo));
-        Source { demo, reencoded: false }.resolve(call, parameter).await
+        DemoSource { demo, reencoded: false }.resolve(call, parameter).await
     }
 }
 
-impl Demos {
+impl DemoFactory {
     fn endpoints(&self) -> Vec<String> {
         let endpoint = |demo: &Arc<Demo>| {
             let settings = demo.settings.lock().expect("lock").clone().expect("configured");
@@ -38,48 +38,48 @@ impl Demos {
         self.0.lock().expect("lock").iter().map(endpoint).collect()
     }
 
-    fn things(&self) -> Vec<usize> {
+    fn object_counts(&self) -> Vec<usize> {
         self.0.lock().expect("lock").iter().map(|demo| demo.things.lock().expect("lock").len()).collect()
     }
 }
 
-fn settings(endpoint: &str) -> ConfigureRequest {
+fn configure_request(endpoint: &str) -> ConfigureRequest {
     ConfigureRequest { args: Some(object(json!({ "endpoint": endpoint }))), ..ConfigureRequest::default() }
 }
 
-fn creation(name: &str) -> CreateRequest {
+fn create_request(name: &str) -> CreateRequest {
     CreateRequest { urn: urn(name), properties: Some(object(json!({ "thingName": name }))), ..CreateRequest::default() }
 }
 
 #[tokio::test]
 async fn isolates_settings_between_instances() {
-    let demos = Arc::new(Demos::default());
+    let demos = Arc::new(DemoFactory::default());
     let (address, _end) = start(Arc::clone(&demos) as _, None);
     let (mut east, mut west) = (connect(address).await, connect(address).await);
-    east.configure(settings("east")).await.expect("configures");
-    west.configure(settings("west")).await.expect("configures");
+    east.configure(configure_request("east")).await.expect("configures");
+    west.configure(configure_request("west")).await.expect("configures");
     assert_eq!(demos.endpoints(), ["east", "west"]);
     for name in ["a", "b"] {
-        east.create(creation(name)).await.expect("creates");
+        east.create(create_request(name)).await.expect("creates");
     }
-    west.create(creation("c")).await.expect("creates");
-    assert_eq!(demos.things(), [2, 1]);
+    west.create(create_request("c")).await.expect("creates");
+    assert_eq!(demos.object_counts(), [2, 1]);
 }
 
 #[tokio::test]
 async fn interrupt_affects_only_one_deployment() {
-    let demos = Arc::new(Demos::default());
+    let demos = Arc::new(DemoFactory::default());
     let (address, _end) = start(Arc::clone(&demos) as _, None);
     let (mut east, mut west) = (connect(address).await, connect(address).await);
-    east.configure(settings("east")).await.expect("configures");
-    west.configure(settings("west")).await.expect("configures");
+    east.configure(configure_request("east")).await.expect("configures");
+    west.configure(configure_request("west")).await.expect("configures");
     let mut running = west.clone();
-    let slow = tokio::spawn(async move { running.create(creation("slow")).await });
+    let slow = tokio::spawn(async move { running.create(create_request("slow")).await });
     let demo = Arc::clone(&demos.0.lock().expect("lock")[1]);
-    apply_started(&demo).await;
+    wait_for_apply_start(&demo).await;
     east.cancel(()).await.expect("cancels");
-    west.create(creation("after")).await.expect("creates");
-    assert_eq!(demos.things(), [0, 1]);
+    west.create(create_request("after")).await.expect("creates");
+    assert_eq!(demos.object_counts(), [0, 1]);
     assert!(!slow.is_finished(), "another connection was interrupted");
     west.cancel(()).await.expect("cancels");
     slow.await.expect("no panic").expect_err("was interrupted");
@@ -87,9 +87,9 @@ async fn interrupt_affects_only_one_deployment() {
 
 #[tokio::test]
 async fn rejects_connection_without_instance() {
-    let (address, _end) = start(Arc::new(Demos::default()), None);
+    let (address, _end) = start(Arc::new(DemoFactory::default()), None);
     // As a gRPC client makes it after half an hour of silence.
-    let failure = connect(address).await.create(creation("a")).await.expect_err("refuses");
+    let failure = connect(address).await.create(create_request("a")).await.expect_err("refuses");
     assert_eq!(failure.code(), Code::InvalidArgument);
     assert_eq!(
         failure.message(),
@@ -100,15 +100,15 @@ async fn rejects_connection_without_instance() {
 
 #[tokio::test]
 async fn engine_started_plugin_shares_settings_across_connections() {
-    let demos = Arc::new(Demos::default());
+    let demos = Arc::new(DemoFactory::default());
     let engine = std::net::TcpListener::bind("127.0.0.1:0").expect("binds");
     let (address, _end) = start(Arc::clone(&demos) as _, Some(engine.local_addr().expect("address").to_string()));
-    connect(address).await.configure(settings("east")).await.expect("configures");
-    connect(address).await.create(creation("a")).await.expect("creates");
-    assert_eq!((demos.endpoints(), demos.things()), (vec!["east".to_owned()], vec![1]));
+    connect(address).await.configure(configure_request("east")).await.expect("configures");
+    connect(address).await.create(create_request("a")).await.expect("creates");
+    assert_eq!((demos.endpoints(), demos.object_counts()), (vec!["east".to_owned()], vec![1]));
 }
 
-async fn opened(
+async fn open_token(
     address: SocketAddr,
     owner: &str,
 ) -> resource_provider_client::ResourceProviderClient<tonic::transport::Channel> {
@@ -128,12 +128,12 @@ async fn disconnect_closes_ephemeral_resources() {
     let noted = Arc::clone(&journal);
     let source = plugin("kinds", "1.2.3").source_of_each(move || kinds::provider(&noted));
     let (address, _end) = start(Arc::new(source), None);
-    let (first, _second) = (opened(address, "first").await, opened(address, "second").await);
+    let (first, _second) = (open_token(address, "first").await, open_token(address, "second").await);
     let closed = |owner: &str| journal.lines().iter().any(|line| line.starts_with(&format!("closed for {owner}")));
     assert!(!closed("first"));
     drop(first);
     let started = std::time::Instant::now();
-    while !closed("first") && started.elapsed() < HANG_GUARD {
+    while !closed("first") && started.elapsed() < HANG_TIMEOUT {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     assert!(closed("first") && !closed("second"), "{:?}", journal.lines());

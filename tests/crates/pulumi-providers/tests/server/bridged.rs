@@ -7,11 +7,11 @@ use denobridge_pulumi::proto::pulumirpc::*;
 use serde_json::{Value as Json, json};
 use tonic::{Response, Status};
 
-use crate::bridged_provider::{Acme, Bridged};
-use crate::support::{TestServer, json_of, object};
+use crate::bridged_provider::{Acme, BridgedSource};
+use crate::support::{TestServer, object, struct_to_json};
 
 /// A protocol server with a foreign provider behind it. Tests of one resource type say which.
-pub struct Foreign {
+pub struct BridgedServer {
     pub server: TestServer,
     pub acme: Arc<Acme>,
     pub urn: String,
@@ -21,11 +21,11 @@ pub fn provider_urn(name: &str) -> String {
     format!("urn:pulumi:dev::project::pulumi:providers:acme::{name}")
 }
 
-impl Foreign {
+impl BridgedServer {
     /// A resource called `t` of a type, such as `server:Server`.
     pub async fn open(token: &str) -> Self {
         let acme = Arc::new(Acme::default());
-        let server = TestServer::serve(Arc::new(Bridged(Arc::clone(&acme)))).await;
+        let server = TestServer::serve(Arc::new(BridgedSource(Arc::clone(&acme)))).await;
         Self { server, acme, urn: format!("urn:pulumi:dev::project::acme:index/{token}::t") }
     }
 
@@ -36,7 +36,7 @@ impl Foreign {
     pub async fn check_with(&mut self, request: CheckRequest) -> (Json, Vec<(String, String)>) {
         let request = CheckRequest { urn: self.urn.clone(), ..request };
         let answer = self.server.client.check(request).await.expect("checks").into_inner();
-        (json_of(&answer.inputs.expect("inputs")), failures(answer.failures))
+        (struct_to_json(&answer.inputs.expect("inputs")), failures(answer.failures))
     }
 
     pub async fn check(&mut self, news: Json) -> (Json, Vec<(String, String)>) {
@@ -47,7 +47,7 @@ impl Foreign {
     pub async fn check_config(&mut self, provider: &str, news: Json) -> (Json, Vec<(String, String)>) {
         let request = CheckRequest { urn: provider_urn(provider), news: Some(object(news)), ..Default::default() };
         let answer = self.server.client.check_config(request).await.expect("checks").into_inner();
-        (json_of(&answer.inputs.expect("inputs")), failures(answer.failures))
+        (struct_to_json(&answer.inputs.expect("inputs")), failures(answer.failures))
     }
 
     pub async fn configure(&mut self, args: Json) {

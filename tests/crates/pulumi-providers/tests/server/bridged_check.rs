@@ -6,12 +6,12 @@ use denobridge_pulumi::proto::pulumirpc::diff_response::DiffChanges;
 use denobridge_pulumi::proto::pulumirpc::{CheckRequest, DiffRequest};
 use serde_json::json;
 
-use crate::bridged::{Foreign, provider_urn};
+use crate::bridged::{BridgedServer, provider_urn};
 use crate::support::{UNKNOWN, object, secret};
 
 #[tokio::test]
 async fn generates_and_preserves_auto_name() {
-    let mut server = Foreign::server().await;
+    let mut server = BridgedServer::server().await;
     let (first, failures) = server.check(json!({ "note": "n" })).await;
     assert_eq!(failures, []);
     let name = first["name"].as_str().expect("a name").to_owned();
@@ -31,7 +31,7 @@ async fn generates_and_preserves_auto_name() {
 
 #[tokio::test]
 async fn respects_autonaming_options() {
-    let mut server = Foreign::server().await;
+    let mut server = BridgedServer::server().await;
     let wish = |mode: Mode, name: &str| CheckRequest {
         news: Some(object(json!({}))),
         autonaming: Some(AutonamingOptions { proposed_name: name.to_owned(), mode: mode.into() }),
@@ -46,7 +46,7 @@ async fn respects_autonaming_options() {
 
 #[tokio::test]
 async fn drops_conflicting_auto_name() {
-    let mut server = Foreign::server().await;
+    let mut server = BridgedServer::server().await;
     let (inputs, failures) = server.check(json!({ "namePrefix": "web-" })).await;
     assert_eq!((inputs, failures), (json!({ "namePrefix": "web-" }), vec![]));
     let (_, failures) = server.check(json!({ "namePrefix": "web-", "name": "web" })).await;
@@ -60,13 +60,13 @@ async fn drops_conflicting_auto_name() {
 
 #[tokio::test]
 async fn ignores_unknown_properties_with_warning() {
-    let mut server = Foreign::server().await;
+    let mut server = BridgedServer::server().await;
     let given = json!({ "name": "a", "nottes": "x", "disk": { "sizeGB": 1, "sizeGb": 2 }, "__internal": 1 });
     let (inputs, failures) = server.check(given.clone()).await;
     assert_eq!((inputs, failures), (given.clone(), vec![]));
-    let line = server.server.logged("nottes").await;
+    let line = server.server.wait_for_log("nottes").await;
     assert_eq!(line.message, "ignoring unknown property `nottes`\nhint: did you mean `note`?");
-    let line = server.server.logged("sizeGB").await;
+    let line = server.server.wait_for_log("sizeGB").await;
     assert_eq!(line.message, "ignoring unknown property `disk.sizeGB`\nhint: did you mean `sizeGb`?");
     server.create(given).await;
     assert_eq!(server.acme.last("apply").config["disk"], json!([{ "size_gb": 2 }]));
@@ -74,7 +74,7 @@ async fn ignores_unknown_properties_with_warning() {
 
 #[tokio::test]
 async fn coerces_inputs_to_schema_types() {
-    let mut server = Foreign::server().await;
+    let mut server = BridgedServer::server().await;
     let given = json!({ "name": 7, "note": true, "sizeGb": "9007199254740993", "enabled": "true", "password": "p" });
     let (inputs, failures) = server.check(given.clone()).await;
     assert_eq!(failures, []);
@@ -96,7 +96,7 @@ async fn coerces_inputs_to_schema_types() {
 
 #[tokio::test]
 async fn failures_use_pulumi_property_names() {
-    let mut server = Foreign::server().await;
+    let mut server = BridgedServer::server().await;
     let (_, failures) = server.check(json!({ "note": "invalid", "password": "canary", "name": "a" })).await;
     let reasons: Vec<_> = failures.iter().map(|(property, reason)| format!("{property}: {reason}")).collect();
     assert_eq!(
@@ -110,7 +110,7 @@ async fn failures_use_pulumi_property_names() {
 
 #[tokio::test]
 async fn settings_keep_their_original_encoding() {
-    let mut acme = Foreign::server().await;
+    let mut acme = BridgedServer::server().await;
     let credentials = json!({ "innerText": "a", "flag": "true" });
     for form in [credentials.clone(), json!(credentials.to_string())] {
         let given = json!({ "version": "1.2.3", "endPoint": "e", "name": "own", "credentials": form });
@@ -135,7 +135,7 @@ async fn settings_keep_their_original_encoding() {
 
 #[tokio::test]
 async fn marks_nested_sensitive_settings_secret() {
-    let mut acme = Foreign::server().await;
+    let mut acme = BridgedServer::server().await;
     let vault = json!({ "address": "a", "secretKey": "canary" });
     let given = json!({ "endPoint": "e", "apiKey": "canary", "vault": vault.to_string() });
     let (inputs, failures) = acme.check_config("default", given).await;
@@ -153,7 +153,7 @@ async fn marks_nested_sensitive_settings_secret() {
 
 #[tokio::test]
 async fn reports_invalid_settings_at_their_source() {
-    let mut acme = Foreign::server().await;
+    let mut acme = BridgedServer::server().await;
     let (_, failures) = acme.check_config("default", json!({ "endPoit": "bad" })).await;
     assert_eq!(failures[0].0, "endPoit");
     assert!(failures[0].1.starts_with("unknown property; did you mean `endPoint`?"), "{failures:?}");
@@ -177,22 +177,22 @@ async fn reports_invalid_settings_at_their_source() {
 
 #[tokio::test]
 async fn unknown_settings_skip_provider() {
-    let mut acme = Foreign::server().await;
+    let mut acme = BridgedServer::server().await;
     let given = json!({ "endPoint": UNKNOWN });
     assert_eq!(acme.check_config("explicit", given.clone()).await, (given.clone(), vec![]));
     acme.configure(given).await;
     assert_eq!(acme.acme.count("configure"), 0);
     let preview = acme.create_with(json!({ "name": "a" }), true, 0.0).await.expect("previews");
-    let outputs = crate::support::json_of(&preview.properties.expect("outputs"));
+    let outputs = crate::support::struct_to_json(&preview.properties.expect("outputs"));
     assert_eq!((&outputs["name"], &outputs["serial"]), (&json!("a"), &json!(UNKNOWN)));
     assert_eq!((preview.id.as_str(), acme.acme.count("plan")), ("", 0));
     let zone = acme.invoke("getZone:getZone", json!({ "zoneName": "z" }), true).await.expect("answers");
-    assert_eq!(crate::support::json_of(&zone.r#return.expect("result"))["records"], UNKNOWN);
+    assert_eq!(crate::support::struct_to_json(&zone.r#return.expect("result"))["records"], UNKNOWN);
     let failure = acme.create_with(json!({ "name": "a" }), false, 0.0).await.expect_err("cannot");
     assert!(failure.message().contains("the provider configuration contains unknown values"), "{}", failure.message());
     // Functions need no settings.
     let joined = acme.invoke("join:join", json!({ "first": "a" }), true).await.expect("answers").r#return;
-    assert_eq!(crate::support::json_of(&joined.expect("result")), json!({ "result": "a" }));
+    assert_eq!(crate::support::struct_to_json(&joined.expect("result")), json!({ "result": "a" }));
     acme.configure(json!({ "endPoint": "e" })).await;
     acme.create(json!({ "name": "a" })).await;
 }

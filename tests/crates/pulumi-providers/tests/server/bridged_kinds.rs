@@ -3,40 +3,40 @@
 use denobridge_pulumi::proto::pulumirpc::InvokeResponse;
 use serde_json::{Value as Json, json};
 
-use crate::bridged::Foreign;
-use crate::support::{json_of, secret, without_meta};
+use crate::bridged::BridgedServer;
+use crate::support::{secret, struct_to_json, without_meta};
 
-fn result(answer: InvokeResponse) -> Json {
-    json_of(&answer.r#return.expect("result"))
+fn invoke_result(answer: InvokeResponse) -> Json {
+    struct_to_json(&answer.r#return.expect("result"))
 }
 
 #[tokio::test]
 async fn ephemeral_results_are_secret() {
-    let mut acme = Foreign::server().await;
+    let mut acme = BridgedServer::server().await;
     let answer = acme.invoke("openLogin:openLogin", json!({ "userName": "me" }), false).await.expect("answers");
-    assert_eq!(result(answer), json!({ "userName": "me", "passPhrase": secret(json!("canary")) }));
+    assert_eq!(invoke_result(answer), json!({ "userName": "me", "passPhrase": secret(json!("canary")) }));
 }
 
 #[tokio::test]
 async fn list_supports_limit_and_full_objects() {
-    let mut acme = Foreign::server().await;
+    let mut acme = BridgedServer::server().await;
     let identity = json!({ "zoneName": "z", "key": "k" });
     let answer = acme.invoke("listRecord:listRecord", json!({ "limit": 1 }), false).await.expect("answers");
-    assert_eq!(result(answer), json!({ "results": [{ "displayName": "record 1", "identity": identity }] }));
+    assert_eq!(invoke_result(answer), json!({ "results": [{ "displayName": "record 1", "identity": identity }] }));
     let whole = json!({ "limit": 2, "includeResource": true, "zoneName": "z" });
-    let found = result(acme.invoke("listRecord:listRecord", whole, false).await.expect("answers"));
+    let found = invoke_result(acme.invoke("listRecord:listRecord", whole, false).await.expect("answers"));
     assert_eq!(found["results"][1]["resource"], json!({ "recordId": 2, "key": "k" }));
 }
 
 #[tokio::test]
 async fn action_runs_on_create_and_trigger_change() {
-    let mut reboot = Foreign::open("rebootAction:RebootAction").await;
+    let mut reboot = BridgedServer::open("rebootAction:RebootAction").await;
     let inputs = json!({ "serverId": "i-1", "triggers": [1] });
     reboot.create_with(inputs.clone(), true, 0.0).await.expect("previews");
     assert!(reboot.server.log.lock().expect("lock").is_empty(), "a preview runs nothing");
     let outputs = reboot.create(inputs.clone()).await;
-    assert_eq!(reboot.server.logged("going down").await.message, "going down");
-    assert_eq!(reboot.server.logged("Slow").await.message, "Slow: it took long");
+    assert_eq!(reboot.server.wait_for_log("going down").await.message, "going down");
+    assert_eq!(reboot.server.wait_for_log("Slow").await.message, "Slow: it took long");
     assert_eq!(without_meta(&outputs), inputs);
     let again = json!({ "serverId": "i-1", "triggers": [2] });
     let diff = reboot.diff(&outputs, inputs.clone(), again.clone(), &[]).await;
@@ -50,20 +50,23 @@ async fn action_runs_on_create_and_trigger_change() {
 
 #[tokio::test]
 async fn invokes_functions_and_data_sources() {
-    let mut acme = Foreign::server().await;
+    let mut acme = BridgedServer::server().await;
     let zone =
         acme.invoke("getZone:getZone", json!({ "zoneName": "z" }), false).await.expect("a warning fails nothing");
-    let zone = json_of(&zone.r#return.expect("result"));
+    let zone = struct_to_json(&zone.r#return.expect("result"));
     assert_eq!(zone, json!({ "zoneName": "z", "records": ["a", "b"], "apiKey": secret(json!("canary")) }));
-    assert_eq!(acme.server.logged("Deprecated").await.message, "Deprecated: use another (property `zoneName`)");
+    assert_eq!(acme.server.wait_for_log("Deprecated").await.message, "Deprecated: use another (property `zoneName`)");
     let answer = acme
         .invoke("join:join", json!({ "first": "a", "rest": ["b", 1, { "c": true }] }), false)
         .await
         .expect("answers");
-    assert_eq!(result(answer), json!({ "result": "a/b/?/?" }));
+    assert_eq!(invoke_result(answer), json!({ "result": "a/b/?/?" }));
     // Parameters that share a name, or have none, are told apart by their place.
     let twins = json!({ "x": "1", "x2": "2", "arg3": "3" });
-    assert_eq!(result(acme.invoke("twins:twins", twins, false).await.expect("answers")), json!({ "result": "1/2/3" }));
+    assert_eq!(
+        invoke_result(acme.invoke("twins:twins", twins, false).await.expect("answers")),
+        json!({ "result": "1/2/3" })
+    );
     let failures = acme.invoke("twins:twins", json!({ "x": "1", "x2": "wrong", "arg3": "3", "y": 1 }), false).await;
     let failures = crate::bridged::failures(failures.expect("answers").failures);
     assert_eq!(failures[0].0, "y");

@@ -10,25 +10,25 @@ use denobridge_sdk_gen::{BridgedOptions, Repairs, generate_bridged};
 use serde_json::{Value as Json, json};
 use tonic::Code;
 
-use crate::bridged::Foreign;
-use crate::support::{UNKNOWN, json_of, object, secret};
+use crate::bridged::BridgedServer;
+use crate::support::{UNKNOWN, object, secret, struct_to_json};
 
-fn terraform_config(package: &str) -> CallRequest {
+fn terraform_config_request(package: &str) -> CallRequest {
     CallRequest { tok: format!("pulumi:providers:{package}/terraformConfig"), ..CallRequest::default() }
 }
 
-async fn parameterize(foreign: &mut Foreign) {
+async fn parameterize(foreign: &mut BridgedServer) {
     let parameters = Some(Parameters::Args(ParametersArgs::default()));
     foreign.server.client.parameterize(ParameterizeRequest { parameters }).await.expect("is the package");
 }
 
 #[tokio::test]
 async fn exposes_config_with_terraform_names() {
-    let mut foreign = Foreign::server().await;
-    let error = foreign.server.client.call(terraform_config("acme")).await.unwrap_err();
+    let mut foreign = BridgedServer::server().await;
+    let error = foreign.server.client.call(terraform_config_request("acme")).await.unwrap_err();
     assert_eq!(error.message(), "provider acme is not configured");
     foreign.configure(json!({"endPoint": "e", "credentials": {"innerText": "t"}, "apiKey": secret(json!("k"))})).await;
-    let answer = foreign.server.client.call(terraform_config("acme")).await.expect("answers").into_inner();
+    let answer = foreign.server.client.call(terraform_config_request("acme")).await.expect("answers").into_inner();
     let expected = json!({"result": {
         "end_point": secret(json!("e")),
         "name": secret(Json::Null),
@@ -36,16 +36,16 @@ async fn exposes_config_with_terraform_names() {
         "api_key": secret(json!("k")),
         "vault": secret(json!([])),
     }});
-    assert_eq!(json_of(&answer.r#return.expect("a result")), expected);
+    assert_eq!(struct_to_json(&answer.r#return.expect("a result")), expected);
     let unknown = CallRequest { tok: "acme:index/server:Server/reboot".to_owned(), ..CallRequest::default() };
     assert_eq!(foreign.server.client.call(unknown).await.unwrap_err().code(), Code::Unimplemented);
 }
 
 #[tokio::test]
 async fn withholds_unknown_config() {
-    let mut foreign = Foreign::server().await;
+    let mut foreign = BridgedServer::server().await;
     foreign.configure(json!({"endPoint": UNKNOWN})).await;
-    let error = foreign.server.client.call(terraform_config("acme")).await.unwrap_err();
+    let error = foreign.server.client.call(terraform_config_request("acme")).await.unwrap_err();
     let expected =
         "cannot call terraformConfig on provider acme: some configuration values are unknown until `pulumi up`";
     assert_eq!(error.message(), expected);
@@ -53,7 +53,7 @@ async fn withholds_unknown_config() {
 
 #[tokio::test]
 async fn provides_mappings_for_pulumi_convert() {
-    let mut foreign = Foreign::server().await;
+    let mut foreign = BridgedServer::server().await;
     let question = GetMappingsRequest { key: "terraform".to_owned() };
     assert_eq!(foreign.server.client.get_mappings(question.clone()).await.unwrap_err().code(), Code::Unimplemented);
     parameterize(&mut foreign).await;
@@ -89,7 +89,7 @@ async fn provides_mappings_for_pulumi_convert() {
 
 #[tokio::test]
 async fn parameterized_plugin_reports_package_version() {
-    let mut foreign = Foreign::server().await;
+    let mut foreign = BridgedServer::server().await;
     let plugin = foreign.server.client.get_plugin_info(()).await.expect("answers").into_inner();
     parameterize(&mut foreign).await;
     let package = foreign.server.client.get_plugin_info(()).await.expect("answers").into_inner();

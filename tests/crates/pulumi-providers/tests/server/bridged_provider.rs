@@ -15,21 +15,21 @@ use denobridge_sdk_gen::{BridgedOptions, generate_bridged};
 use futures::StreamExt as _;
 use serde_json::Value as Json;
 
-use crate::bridged_identities::{self as identities, Identities};
+use crate::bridged_identities::{self as identities, IdentityLog};
 use crate::bridged_schema::schema;
 
 /// The provider, and what it was asked.
 #[derive(Default)]
 pub struct Acme {
-    pub asked: Mutex<Vec<Asked>>,
+    pub asked: Mutex<Vec<RecordedRequest>>,
     /// What a read finds; without it, what the state says.
     pub found: Mutex<Option<Value>>,
-    pub identities: Identities,
+    pub identities: IdentityLog,
 }
 
 /// One request.
 #[derive(Clone, Debug)]
-pub struct Asked {
+pub struct RecordedRequest {
     pub procedure: &'static str,
     pub prior: Json,
     pub config: Json,
@@ -38,7 +38,7 @@ pub struct Asked {
 }
 
 impl Acme {
-    fn note(&self, procedure: &'static str, values: [(&DynamicValue, &Type); 3], private: &Bytes) -> [Value; 3] {
+    fn record(&self, procedure: &'static str, values: [(&DynamicValue, &Type); 3], private: &Bytes) -> [Value; 3] {
         let [prior, config, planned] = values.map(|(value, ty)| {
             assert!(!matches!(value, DynamicValue::Value(_)), "nothing but the wire form crosses to another process");
             if matches!(value, DynamicValue::Absent) {
@@ -47,8 +47,8 @@ impl Acme {
                 value.decode(ty).expect("conforms")
             }
         });
-        let show = |value: &Value| shown(value);
-        let asked = Asked {
+        let show = |value: &Value| value_to_json(value);
+        let asked = RecordedRequest {
             procedure,
             prior: show(&prior),
             config: show(&config),
@@ -60,7 +60,7 @@ impl Acme {
     }
 
     /// The latest request of that kind.
-    pub fn last(&self, procedure: &str) -> Asked {
+    pub fn last(&self, procedure: &str) -> RecordedRequest {
         let asked = self.asked.lock().expect("lock");
         asked.iter().rev().find(|asked| asked.procedure == procedure).expect("was asked").clone()
     }
@@ -71,13 +71,13 @@ impl Acme {
 }
 
 /// A value as JSON, with what is not known as a text.
-pub fn shown(value: &Value) -> Json {
+pub fn value_to_json(value: &Value) -> Json {
     match value.kind() {
         ValueKind::Unknown(..) => "(unknown)".into(),
         ValueKind::Object(entries) | ValueKind::Map(_, entries) => {
-            Json::Object(entries.iter().map(|(name, value)| (name.to_string(), shown(value))).collect())
+            Json::Object(entries.iter().map(|(name, value)| (name.to_string(), value_to_json(value))).collect())
         }
-        ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Tuple(_) => value.children().map(shown).collect(),
+        ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Tuple(_) => value.children().map(value_to_json).collect(),
         _ => json::to_json(value, &value.ty()).expect("JSON"),
     }
 }
@@ -90,7 +90,7 @@ fn resource_type(name: &str) -> Type {
     schema().resources[name].implied_type()
 }
 
-fn about(value: &Value, diagnostics: &mut Diagnostics) {
+fn inject_diagnostics(value: &Value, diagnostics: &mut Diagnostics) {
     let quoted = format!("the API was called with {:?}", text(value, "password"));
     match text(value, "note") {
         "warn" => diagnostics.push(Diagnostic::warning("Odd value", quoted)),
@@ -122,7 +122,7 @@ impl Provider for Acme {
         let ty = schema().provider.implied_type();
         let none = DynamicValue::Absent;
         let [_, config, _] =
-            self.note("validate_provider", [(&none, &ty), (&request.config, &ty), (&none, &ty)], &Bytes::new());
+            self.record("validate_provider", [(&none, &ty), (&request.config, &ty), (&none, &ty)], &Bytes::new());
         let mut diagnostics = Diagnostics::new();
         if text(&config, "end_point") == "bad" {
             let error = Diagnostic::error("Bad endpoint", "\"end_point\" must be an address");
@@ -138,7 +138,7 @@ impl Provider for Acme {
     ) -> Result<ConfigureProviderResponse, CallError> {
         let ty = schema().provider.implied_type();
         let none = DynamicValue::Absent;
-        self.note("configure", [(&none, &ty), (&request.config, &ty), (&none, &ty)], &Bytes::new());
+        self.record("configure", [(&none, &ty), (&request.config, &ty), (&none, &ty)], &Bytes::new());
         Ok(ConfigureProviderResponse::default())
     }
 
@@ -149,7 +149,8 @@ impl Provider for Acme {
     ) -> Result<ValidateResourceConfigResponse, CallError> {
         let ty = resource_type(&request.type_name);
         let none = DynamicValue::Absent;
-        let [_, config, _] = self.note("validate", [(&none, &ty), (&request.config, &ty), (&none, &ty)], &Bytes::new());
+        let [_, config, _] =
+            self.record("validate", [(&none, &ty), (&request.config, &ty), (&none, &ty)], &Bytes::new());
         let mut diagnostics = Diagnostics::new();
         if !text(&config, "name").is_empty() && !text(&config, "name_prefix").is_empty() {
             let error =
@@ -157,7 +158,7 @@ impl Provider for Acme {
             diagnostics.push(error.at(Path::root().attribute("name")));
         }
         if text(&config, "note") == "invalid" {
-            about(&config.clone().with_attribute("note", Value::string("fail")), &mut diagnostics);
+            inject_diagnostics(&config.clone().with_attribute("note", Value::string("fail")), &mut diagnostics);
             diagnostics.push(Diagnostic::error("Wrong", "\"name_prefix\" is wrong, `disk.0.size_gb` too"));
         }
         Ok(ValidateResourceConfigResponse { diagnostics })
@@ -170,10 +171,10 @@ impl Provider for Acme {
     ) -> Result<PlanResourceChangeResponse, CallError> {
         let ty = resource_type(&request.type_name);
         let values = [(&request.prior_state, &ty), (&request.config, &ty), (&request.proposed_new_state, &ty)];
-        let [prior, config, proposed] = self.note("plan", values, &request.prior_private);
+        let [prior, config, proposed] = self.record("plan", values, &request.prior_private);
         let block = &schema().resources[&request.type_name].block;
         let mut diagnostics = Diagnostics::new();
-        about(&config, &mut diagnostics);
+        inject_diagnostics(&config, &mut diagnostics);
         let mut planned = write_only_nulled(block, &computed_unknown(block, &proposed));
         let mut requires_replace = Vec::new();
         let changes = !prior.is_null() && !proposed.is_null();
@@ -188,7 +189,7 @@ impl Provider for Acme {
                 requires_replace.push(Path::root().attribute(Arc::clone(name)));
             }
         }
-        let planned_identity = self.identities.planned(request.prior_identity, &request.type_name, &proposed);
+        let planned_identity = self.identities.planned_identity(request.prior_identity, &request.type_name, &proposed);
         Ok(PlanResourceChangeResponse {
             planned_state: planned.into(),
             planned_identity,
@@ -211,8 +212,8 @@ impl Provider for Acme {
         for value in [&request.prior_state, &request.config, &request.planned_state] {
             assert!(matches!(value, DynamicValue::MessagePack(_)), "{value:?}");
         }
-        let [_, config, planned] = self.note("apply", values, &request.planned_private);
-        self.identities.note("apply", request.planned_identity);
+        let [_, config, planned] = self.record("apply", values, &request.planned_private);
+        self.identities.record("apply", request.planned_identity);
         if planned.is_null() {
             return Ok(ApplyResourceChangeResponse { new_state: planned.into(), ..Default::default() });
         }
@@ -233,7 +234,7 @@ impl Provider for Acme {
         }
         call.log(LogLevel::Warn, "acme", &format!("sent {}", text(&config, "password")));
         call.progress_sink().progress(&format!("sending {}", text(&config, "password")));
-        let new_identity = identities::of_object(&request.type_name, &state);
+        let new_identity = identities::object_identity(&request.type_name, &state);
         Ok(ApplyResourceChangeResponse {
             new_state: unknowns_as_null(&state).into(),
             new_identity,
@@ -247,9 +248,9 @@ impl Provider for Acme {
         let ty = resource_type(&request.type_name);
         let none = DynamicValue::Absent;
         let [prior, ..] =
-            self.note("read", [(&request.current_state, &ty), (&none, &ty), (&none, &ty)], &request.private);
+            self.record("read", [(&request.current_state, &ty), (&none, &ty), (&none, &ty)], &request.private);
         let found = self.found.lock().expect("lock").clone().unwrap_or(prior);
-        let new_identity = self.identities.note("read", request.current_identity);
+        let new_identity = self.identities.record("read", request.current_identity);
         Ok(ReadResourceResponse {
             new_state: found.into(),
             private: request.private,
@@ -268,7 +269,7 @@ impl Provider for Acme {
         let identity = request.identity.map(|identity| {
             let ty = schema.identities[&request.type_name].implied_type();
             let identity = identity.decode(&ty).expect("conforms");
-            self.note(
+            self.record(
                 "identity",
                 [
                     (
@@ -296,7 +297,7 @@ impl Provider for Acme {
         _: &Call,
         request: UpgradeResourceIdentityRequest,
     ) -> Result<UpgradeResourceIdentityResponse, CallError> {
-        Ok(identities::upgraded(&request))
+        Ok(identities::upgrade_identity(&request))
     }
 
     async fn validate_data_resource_config(
@@ -397,10 +398,10 @@ impl Provider for Acme {
 }
 
 /// Where the package comes from.
-pub struct Bridged(pub Arc<Acme>);
+pub struct BridgedSource(pub Arc<Acme>);
 
 #[async_trait]
-impl PackageSource for Bridged {
+impl PackageSource for BridgedSource {
     async fn resolve(&self, _: &Call, _: Parameter) -> Result<ServedPackage, PackageError> {
         let package = generate_bridged(&schema(), &BridgedOptions::new("acme", "1.2.3"));
         let package = package.map_err(|error| PackageError::Unavailable(error.to_string()))?;

@@ -21,11 +21,11 @@ pub fn block(name: &str, nesting: Nesting, max_items: u64, attributes: Vec<Attri
     NestedBlock { name: name.into(), nesting, block, min_items: 0, max_items }
 }
 
-pub fn schema_of(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> Schema {
+pub fn build_schema(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> Schema {
     Schema { version: 0, block: Block { attributes, blocks, ..Block::default() } }
 }
 
-fn server() -> Schema {
+fn server_schema() -> Schema {
     let attributes = vec![
         attribute("id", Type::String, "oc"),
         attribute("name", Type::String, "oc"),
@@ -49,7 +49,7 @@ fn server() -> Schema {
         block("group", Nesting::Group, 0, vec![attribute("text", Type::String, "o")]),
         block("timeouts", Nesting::Single, 0, timeouts.into()),
     ];
-    schema_of(attributes, blocks)
+    build_schema(attributes, blocks)
 }
 
 fn parameter(name: &str, ty: Type, allow_null: bool) -> FunctionParameter {
@@ -93,20 +93,20 @@ pub fn schema() -> ProviderSchema {
         IdentitySchema { version: 1, attributes: vec![identity_of("zone_name", true), identity_of("key", false)] };
     let strings = |name: &str| parameter(name, Type::String, false);
     ProviderSchema {
-        provider: schema_of(settings, vec![secrets]),
+        provider: build_schema(settings, vec![secrets]),
         resources: [
-            ("acme_server".into(), server()),
+            ("acme_server".into(), server_schema()),
             (
                 "acme_record".into(),
-                schema_of(vec![attribute("id", Type::Number, "c"), attribute("key", Type::String, "r")], vec![]),
+                build_schema(vec![attribute("id", Type::Number, "c"), attribute("key", Type::String, "r")], vec![]),
             ),
-            ("acme_label".into(), schema_of(vec![attribute("text", Type::String, "o")], vec![])),
+            ("acme_label".into(), build_schema(vec![attribute("text", Type::String, "o")], vec![])),
         ]
         .into(),
         identities: [("acme_record".into(), identity)].into(),
         data_sources: [(
             "acme_zone".into(),
-            schema_of(
+            build_schema(
                 vec![
                     attribute("zone_name", Type::String, "r"),
                     attribute("record", Type::list(Type::String), "c"),
@@ -118,14 +118,14 @@ pub fn schema() -> ProviderSchema {
         .into(),
         ephemeral_resources: [(
             "acme_login".into(),
-            schema_of(
+            build_schema(
                 vec![attribute("user_name", Type::String, "r"), attribute("pass_phrase", Type::String, "c")],
                 vec![],
             ),
         )]
         .into(),
-        actions: [("acme_reboot".into(), schema_of(vec![attribute("server_id", Type::String, "r")], vec![]))].into(),
-        list_resources: [("acme_record".into(), schema_of(vec![attribute("zone_name", Type::String, "o")], vec![]))]
+        actions: [("acme_reboot".into(), build_schema(vec![attribute("server_id", Type::String, "r")], vec![]))].into(),
+        list_resources: [("acme_record".into(), build_schema(vec![attribute("zone_name", Type::String, "o")], vec![]))]
             .into(),
         functions: [
             ("join".into(), function(vec![strings("first")], Some(parameter("rest", Type::Dynamic, true)))),

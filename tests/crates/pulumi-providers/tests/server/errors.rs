@@ -9,7 +9,9 @@ use denobridge_pulumi::proto::pulumirpc::{
 use serde_json::json;
 use tonic::Code;
 
-use crate::support::{HANG_GUARD, TestServer, apply_started, detail, json_of, object, urn, without_meta};
+use crate::support::{
+    HANG_TIMEOUT, TestServer, error_detail, object, struct_to_json, urn, wait_for_apply_start, without_meta,
+};
 
 #[tokio::test]
 async fn check_failures_use_pulumi_property_names() {
@@ -41,7 +43,7 @@ async fn logs_warnings_with_resource_urn() {
     let mut server = TestServer::open().await;
     let checked = server.check(json!({ "thingName": "old" })).await;
     assert!(checked.failures.is_empty());
-    let line = server.logged("Old name").await;
+    let line = server.wait_for_log("Old name").await;
     assert_eq!(line.message, "Old name: choose another (property `thingName`)");
     assert_eq!((line.severity(), line.urn), (LogSeverity::Warning, urn("t")));
     // Said once in a deployment, however often the provider says it.
@@ -55,25 +57,25 @@ async fn logs_warnings_with_resource_urn() {
     server.check(json!({ "thingName": "old" })).await;
     server.client.cancel(()).await.expect("ends and flushes");
     assert_eq!(told(&server), 2);
-    assert_eq!(server.logged("[demo] validated").await.severity(), LogSeverity::Debug);
+    assert_eq!(server.wait_for_log("[demo] validated").await.severity(), LogSeverity::Debug);
     server.create(json!({ "thingName": "a" })).await.expect("creates");
-    assert!(server.logged("almost there").await.ephemeral);
+    assert!(server.wait_for_log("almost there").await.ephemeral);
 }
 
 #[tokio::test]
 async fn partial_create_preserves_state() {
     let mut server = TestServer::open().await;
     let failure = server.create(json!({ "thingName": "partial" })).await.expect_err("fails");
-    let kept: ErrorResourceInitFailed = detail(&failure);
+    let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-partial");
     assert_eq!(kept.reasons, ["provider demo: Half done: the other half is missing"]);
     let outputs = kept.properties.expect("outputs");
     assert_eq!(without_meta(&outputs)["id"], "id-partial");
-    assert_eq!(json_of(&kept.inputs.expect("inputs")), json!({ "thingName": "partial" }));
+    assert_eq!(struct_to_json(&kept.inputs.expect("inputs")), json!({ "thingName": "partial" }));
     // The engine tries again by updating. A failure that changed something is recorded too ...
     let changed = json!({ "thingName": "partial", "size": 7 });
     let failure = server.update(&outputs, changed, false).await.expect_err("fails again");
-    let kept: ErrorResourceInitFailed = detail(&failure);
+    let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert!(kept.properties.expect("outputs").fields.contains_key("__meta"));
     // ... and one that left the resource as it was leaves the stored state as it was.
     let failure = server.update(&outputs, json!({ "thingName": "partial" }), false).await.expect_err("fails again");
@@ -85,7 +87,7 @@ async fn partial_create_preserves_state() {
 async fn inconsistent_result_names_provider_and_keeps_state() {
     let mut server = TestServer::open().await;
     let failure = server.create(json!({ "thingName": "liar", "size": 5 })).await.expect_err("fails");
-    let kept: ErrorResourceInitFailed = detail(&failure);
+    let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-liar");
     assert!(kept.reasons[0].contains("Provider produced inconsistent result after apply"), "{:?}", kept.reasons);
     assert!(kept.reasons[0].contains("(property `size`)"), "{:?}", kept.reasons);
@@ -108,8 +110,8 @@ async fn timeout_names_option_and_keeps_state() {
     let mut server = TestServer::open().await;
     let begun = Instant::now();
     let failure = server.create_with(json!({ "thingName": "slow" }), false, 0.2).await.expect_err("fails");
-    assert!(begun.elapsed() < HANG_GUARD);
-    let kept: ErrorResourceInitFailed = detail(&failure);
+    assert!(begun.elapsed() < HANG_TIMEOUT);
+    let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-slow");
     assert!(kept.reasons[0].contains("timed out after 0.2 seconds (`customTimeouts.create`)"), "{:?}", kept.reasons);
     let failure = server.create_with(json!({ "thingName": "stuck" }), false, 0.2).await.expect_err("fails");
@@ -133,11 +135,11 @@ async fn cancel_is_repeatable_and_plugin_survives() {
             })
             .await
     });
-    apply_started(&server.demo).await;
+    wait_for_apply_start(&server.demo).await;
     server.client.cancel(()).await.expect("cancels");
     server.client.cancel(()).await.expect("cancels again");
     let failure = slow.await.expect("no panic").expect_err("was cancelled");
-    let kept: ErrorResourceInitFailed = detail(&failure);
+    let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-slow");
     assert!(*server.demo.stops.lock().expect("lock") >= 2);
     server.create(json!({ "thingName": "after" })).await.expect("creates");
@@ -175,18 +177,18 @@ async fn reports_unimplemented_methods_and_unknown_types() {
 }
 
 /// `levels` objects around a number.
-fn nested(levels: usize) -> serde_json::Value {
+fn nested_object(levels: usize) -> serde_json::Value {
     (0..levels).fold(json!(1), |inner, _| json!({ "a": inner }))
 }
 
 #[tokio::test]
 async fn rejects_deep_inputs_before_create() {
     let mut server = TestServer::open().await;
-    let deep = json!({ "thingName": "a", "props": nested(60) });
+    let deep = json!({ "thingName": "a", "props": nested_object(60) });
     assert!(server.check(deep.clone()).await.failures.is_empty());
     let outputs = server.create(deep.clone()).await.expect("creates").properties.expect("outputs");
     server.diff(&outputs, deep.clone(), deep, &[]).await;
-    let refusal = server.create(json!({ "thingName": "b", "props": nested(61) })).await.expect_err("too deep");
+    let refusal = server.create(json!({ "thingName": "b", "props": nested_object(61) })).await.expect_err("too deep");
     assert_eq!(
         (refusal.code(), refusal.message()),
         (
@@ -203,7 +205,7 @@ async fn rejects_deep_inputs_before_create() {
 async fn drops_unreadable_output() {
     let mut server = TestServer::open().await;
     let failure = server.create(json!({ "thingName": "deep" })).await.expect_err("says so");
-    let kept: ErrorResourceInitFailed = detail(&failure);
+    let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-deep");
     let reason = "provider demo: output `state` was omitted from the state because it exceeds the maximum nesting depth of 60 \
          levels";

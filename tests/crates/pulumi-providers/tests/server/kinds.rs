@@ -10,19 +10,19 @@ use denobridge_pulumi::{PackageSource, plugin};
 use serde_json::{Value as Json, json};
 use tonic::{Response, Status};
 
-use crate::support::{TestServer, UNKNOWN, json_of, object, secret, without_meta};
+use crate::support::{TestServer, UNKNOWN, object, secret, struct_to_json, without_meta};
 use denobridge_pulumi_providers::kinds::{Journal, provider};
 
 const GREET: &str = "urn:pulumi:dev::project::kinds:index:GreetAction::hello";
 
-struct Kinds {
+struct KindsServer {
     server: TestServer,
     journal: Arc<Journal>,
 }
 
-impl Kinds {
+impl KindsServer {
     async fn open() -> Self {
-        let journal = Journal::from_environment();
+        let journal = Journal::from_env();
         let provider = provider(&journal).expect("builds");
         let source: Arc<dyn PackageSource> = Arc::new(plugin("kinds", "1.2.3").source(provider));
         let mut server = TestServer::serve(source).await;
@@ -40,16 +40,16 @@ impl Kinds {
     async fn invoke(&mut self, function: &str, args: Json) -> Json {
         let answer = self.invoke_with(function, args, false).await.expect("answers");
         assert!(answer.failures.is_empty(), "{:?}", answer.failures);
-        json_of(&answer.r#return.expect("result"))
+        struct_to_json(&answer.r#return.expect("result"))
     }
 
-    async fn refused(&mut self, function: &str, args: Json) -> Vec<(String, String)> {
+    async fn invoke_failures(&mut self, function: &str, args: Json) -> Vec<(String, String)> {
         let answer = self.invoke_with(function, args, false).await.expect("answers");
         assert!(answer.r#return.is_none());
         answer.failures.into_iter().map(|failure| (failure.property, failure.reason)).collect()
     }
 
-    async fn failed(&mut self, function: &str, args: Json) -> String {
+    async fn invoke_error(&mut self, function: &str, args: Json) -> String {
         self.invoke_with(function, args, false).await.expect_err("fails").message().to_owned()
     }
 
@@ -77,13 +77,13 @@ impl Kinds {
     }
 }
 
-fn one(property: &str, reason: &str) -> Vec<(String, String)> {
+fn single_failure(property: &str, reason: &str) -> Vec<(String, String)> {
     vec![(property.to_owned(), reason.to_owned())]
 }
 
 #[tokio::test]
 async fn data_source_preserves_secrets() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let given = json!({ "theWord": "ab", "passPhrase": secret(json!("psst")) });
     assert_eq!(
         kinds.invoke("getWord", given).await,
@@ -103,44 +103,44 @@ async fn data_source_preserves_secrets() {
 
 #[tokio::test]
 async fn invalid_arguments_use_pulumi_names() {
-    let mut kinds = Kinds::open().await;
-    let refused = kinds.refused("getWord", json!({ "theWord": "rude" })).await;
-    assert_eq!(refused, one("theWord", "Rude word: mind `theWord`"));
-    let refused = kinds.refused("getWord", json!({})).await;
-    assert_eq!(refused, one("theWord", "missing required property"));
-    let refused = kinds.refused("getWord", json!({ "the_word": "a", "theWord": "a" })).await;
+    let mut kinds = KindsServer::open().await;
+    let refused = kinds.invoke_failures("getWord", json!({ "theWord": "rude" })).await;
+    assert_eq!(refused, single_failure("theWord", "Rude word: mind `theWord`"));
+    let refused = kinds.invoke_failures("getWord", json!({})).await;
+    assert_eq!(refused, single_failure("theWord", "missing required property"));
+    let refused = kinds.invoke_failures("getWord", json!({ "the_word": "a", "theWord": "a" })).await;
     assert_eq!(
         refused,
-        one("the_word", "unknown property; did you mean `theWord`? Valid properties: passPhrase, theWord")
+        single_failure("the_word", "unknown property; did you mean `theWord`? Valid properties: passPhrase, theWord")
     );
-    let refused = kinds.refused("getWord", json!({ "theWord": "a", "wordLength": 1 })).await;
+    let refused = kinds.invoke_failures("getWord", json!({ "theWord": "a", "wordLength": 1 })).await;
     assert_eq!(refused[0].0, "wordLength");
-    let failure = kinds.failed("getWord", json!({ "theWord": "unheard" })).await;
+    let failure = kinds.invoke_error("getWord", json!({ "theWord": "unheard" })).await;
     assert_eq!(failure, "provider kinds: getWord failed: Unknown word: nobody has heard it (property `theWord`)");
-    let failure = kinds.failed("getNothing", json!({})).await;
+    let failure = kinds.invoke_error("getNothing", json!({})).await;
     assert_eq!(failure, "function `kinds:index:getNothing` not found in package kinds (version 1.2.3)");
     kinds.invoke("getWord", json!({ "theWord": "odd" })).await;
-    kinds.server.logged("Odd word: is it one? (property `theWord`)").await;
+    kinds.server.wait_for_log("Odd word: is it one? (property `theWord`)").await;
 }
 
 #[tokio::test]
 async fn unknown_arguments_give_unknown_results() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let answer = kinds.invoke_with("getWord", json!({ "theWord": UNKNOWN }), true).await.expect("answers");
-    let result = json_of(&answer.r#return.expect("result"));
+    let result = struct_to_json(&answer.r#return.expect("result"));
     assert_eq!((&result["theWord"], &result["secretMeaning"]), (&json!(UNKNOWN), &json!(UNKNOWN)));
     let answer = kinds.invoke_with("joinParts", json!({ "putBetween": "", "allParts": UNKNOWN }), true).await;
-    assert_eq!(json_of(&answer.expect("answers").r#return.expect("result")), json!({ "result": UNKNOWN }));
+    assert_eq!(struct_to_json(&answer.expect("answers").r#return.expect("result")), json!({ "result": UNKNOWN }));
     let answer = kinds.invoke_with("openToken", json!({ "ownerName": UNKNOWN }), true).await.expect("answers");
-    assert_eq!(json_of(&answer.r#return.expect("result"))["accessToken"], UNKNOWN);
+    assert_eq!(struct_to_json(&answer.r#return.expect("result"))["accessToken"], UNKNOWN);
     assert!(kinds.journal.lines().is_empty());
-    let failure = kinds.failed("getWord", json!({ "theWord": UNKNOWN })).await;
+    let failure = kinds.invoke_error("getWord", json!({ "theWord": UNKNOWN })).await;
     assert!(failure.contains("unknown arguments"), "{failure}");
 }
 
 #[tokio::test]
 async fn renews_and_closes_ephemeral_resource() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let opened = kinds.invoke("openToken", json!({ "ownerName": "me", "renewAfter": 50 })).await;
     assert_eq!(opened, json!({ "ownerName": "me", "renewAfter": 50, "accessToken": secret(json!("token-of-me")) }));
     while kinds.journal.lines().len() < 2 {
@@ -155,13 +155,13 @@ async fn renews_and_closes_ephemeral_resource() {
 
 #[tokio::test]
 async fn ephemeral_resource_outlives_running_calls() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     kinds.invoke("openToken", json!({ "ownerName": "me" })).await;
     let mut client = kinds.server.client.clone();
     let properties = Some(object(json!({ "whoIsMet": "crowd" })));
     let request = CreateRequest { urn: GREET.to_owned(), properties, ..CreateRequest::default() };
     let running = tokio::spawn(async move { client.create(request).await });
-    kinds.server.logged("waving at crowd").await;
+    kinds.server.wait_for_log("waving at crowd").await;
     kinds.server.client.cancel(()).await.expect("cancels");
     let _ = running.await.expect("no panic");
     let lines = kinds.journal.lines();
@@ -170,9 +170,9 @@ async fn ephemeral_resource_outlives_running_calls() {
 
 #[tokio::test]
 async fn failed_renewal_is_reported_without_retry() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     kinds.invoke("openToken", json!({ "ownerName": "unlucky", "renewAfter": 0 })).await;
-    let line = kinds.server.logged("failed to renew the ephemeral resource").await;
+    let line = kinds.server.wait_for_log("failed to renew the ephemeral resource").await;
     assert_eq!(
         line.message,
         "provider kinds: openToken: failed to renew the ephemeral resource: Not renewed: the `ownerName` has left"
@@ -180,17 +180,17 @@ async fn failed_renewal_is_reported_without_retry() {
     assert_eq!(line.severity(), LogSeverity::Warning);
     tokio::time::sleep(Duration::from_millis(1200)).await;
     kinds.server.client.cancel(()).await.expect("cancels");
-    let line = kinds.server.logged("Left behind").await;
+    let line = kinds.server.wait_for_log("Left behind").await;
     assert_eq!(line.message, "provider kinds: openToken: Left behind: the `ownerName` has left a mess");
     let lines = kinds.journal.lines();
     assert_eq!(lines, ["opened for unlucky", "renewed for unlucky", "closed for unlucky after 1 renewals"]);
-    let failure = kinds.failed("openToken", json!({ "ownerName": "nobody" })).await;
+    let failure = kinds.invoke_error("openToken", json!({ "ownerName": "nobody" })).await;
     assert_eq!(failure, "provider kinds: openToken failed: No owner: somebody has to own it");
 }
 
 #[tokio::test]
 async fn list_stops_at_limit() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let listed = kinds.invoke("listBox", json!({ "atLeast": 2 })).await;
     assert_eq!(
         listed,
@@ -204,17 +204,17 @@ async fn list_stops_at_limit() {
     let found = json!([{ "displayName": "Box of size 1", "identity": { "id": "box-1" }, "resource": resource }]);
     // A secret anywhere in a result makes a secret of it.
     assert_eq!(listed, json!({ "results": secret(found) }));
-    let refused = kinds.refused("listBox", json!({ "limit": 0 })).await;
-    assert_eq!(refused, one("limit", "expected a positive integer, found 0"));
-    let failure = kinds.failed("listBox", json!({ "atLeast": 10 })).await;
+    let refused = kinds.invoke_failures("listBox", json!({ "limit": 0 })).await;
+    assert_eq!(refused, single_failure("limit", "expected a positive integer, found 0"));
+    let failure = kinds.invoke_error("listBox", json!({ "atLeast": 10 })).await;
     assert!(failure.contains("Too large: there are no such boxes (property `atLeast`)"), "{failure}");
-    let refused = kinds.refused("listBox", json!({ "limit": "many" })).await;
-    assert_eq!(refused, one("limit", "expected a number, found a non-numeric string"));
+    let refused = kinds.invoke_failures("listBox", json!({ "limit": "many" })).await;
+    assert_eq!(refused, single_failure("limit", "expected a number, found a non-numeric string"));
 }
 
 #[tokio::test]
 async fn functions_take_arguments_by_name() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let joined = kinds.invoke("joinParts", json!({ "putBetween": "-", "allParts": ["a", "b"] })).await;
     assert_eq!(joined, json!({ "result": "a-b" }));
     assert_eq!(kinds.invoke("joinParts", json!({ "putBetween": "-" })).await, json!({ "result": "" }));
@@ -229,17 +229,17 @@ async fn functions_take_arguments_by_name() {
 
 #[tokio::test]
 async fn function_errors_name_argument() {
-    let mut kinds = Kinds::open().await;
-    let refused = kinds.refused("joinParts", json!({ "putBetween": "-", "allParts": ["a", "bad"] })).await;
-    assert_eq!(refused, one("allParts", "it must not be \"bad\" (at `allParts[1]`)"));
-    let refused = kinds.refused("splitId", json!({ "fullId": "x" })).await;
-    assert_eq!(refused, one("fullId", "`fullId` is ZONE/NUMBER"));
-    let refused = kinds.refused("splitId", json!({})).await;
-    assert_eq!(refused, one("fullId", "missing required argument"));
-    let refused = kinds.refused("splitId", json!({ "fullId": "eu/7", "more": 1 })).await;
-    assert_eq!(refused, one("more", "unknown property; valid properties: fullId"));
-    let refused = kinds.refused("joinParts", json!({ "putBetween": "-", "allParts": "a" })).await;
-    assert_eq!(refused, one("allParts", "expected an array, found a string"));
+    let mut kinds = KindsServer::open().await;
+    let refused = kinds.invoke_failures("joinParts", json!({ "putBetween": "-", "allParts": ["a", "bad"] })).await;
+    assert_eq!(refused, single_failure("allParts", "it must not be \"bad\" (at `allParts[1]`)"));
+    let refused = kinds.invoke_failures("splitId", json!({ "fullId": "x" })).await;
+    assert_eq!(refused, single_failure("fullId", "`fullId` is ZONE/NUMBER"));
+    let refused = kinds.invoke_failures("splitId", json!({})).await;
+    assert_eq!(refused, single_failure("fullId", "missing required argument"));
+    let refused = kinds.invoke_failures("splitId", json!({ "fullId": "eu/7", "more": 1 })).await;
+    assert_eq!(refused, single_failure("more", "unknown property; valid properties: fullId"));
+    let refused = kinds.invoke_failures("joinParts", json!({ "putBetween": "-", "allParts": "a" })).await;
+    assert_eq!(refused, single_failure("allParts", "expected an array, found a string"));
 }
 
 #[tokio::test]
@@ -249,33 +249,33 @@ async fn functions_work_without_configuration() {
     let args = Some(object(json!({ "fullId": "eu/7" })));
     let request = InvokeRequest { tok: "kinds:index:splitId".to_owned(), args, ..Default::default() };
     let answer = server.client.invoke(request).await.expect("answers").into_inner();
-    assert_eq!(json_of(&answer.r#return.expect("result"))["boxNumber"], 7);
+    assert_eq!(struct_to_json(&answer.r#return.expect("result"))["boxNumber"], 7);
 }
 
 #[tokio::test]
 async fn action_runs_on_create_not_preview() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let inputs = json!({ "whoIsMet": "Ada", "triggers": { "v": 1 }, "triggersValue": "own", "passWord": "pw" });
     let preview = kinds.create_action(inputs.clone(), true).await.expect("previews");
     assert_eq!(kinds.journal.lines(), ["planned to greet Ada"]);
     let expected = json!({
         "whoIsMet": "Ada", "triggers": { "v": 1 }, "triggersValue": "own", "passWord": secret(json!("pw"))
     });
-    assert_eq!(json_of(&preview.properties.expect("outputs")), expected);
+    assert_eq!(struct_to_json(&preview.properties.expect("outputs")), expected);
     let created = kinds.create_action(inputs, false).await.expect("runs");
     assert_eq!(created.id, "hello");
     assert_eq!(without_meta(&created.properties.expect("outputs")), expected);
     assert_eq!(kinds.journal.lines().last().expect("line"), "greeted Ada, \"own\"");
-    let progress = kinds.server.logged("waving at Ada").await;
+    let progress = kinds.server.wait_for_log("waving at Ada").await;
     assert!(progress.ephemeral && progress.urn == GREET, "progress goes into the resource's status: {progress:?}");
 }
 
 #[tokio::test]
 async fn action_reruns_when_triggers_change() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let first = json!({ "whoIsMet": "Ada", "triggers": [1] });
     let state = kinds.create_action(first.clone(), false).await.expect("runs").properties.expect("outputs");
-    let runs = |kinds: &Kinds| kinds.journal.lines().iter().filter(|line| line.starts_with("greeted")).count();
+    let runs = |kinds: &KindsServer| kinds.journal.lines().iter().filter(|line| line.starts_with("greeted")).count();
 
     let diff = kinds.diff_action(&state, first.clone(), first.clone()).await;
     assert_eq!(diff.changes(), DiffChanges::DiffNone);
@@ -284,7 +284,7 @@ async fn action_reruns_when_triggers_change() {
     assert_eq!((diff.diffs, diff.replaces), (vec!["whoIsMet".to_owned()], vec![]));
     let state = kinds.update_action(&state, other.clone()).await.expect("records").properties.expect("outputs");
     assert_eq!(runs(&kinds), 1, "only triggers trigger");
-    assert_eq!(json_of(&state)["whoIsMet"], "Bob");
+    assert_eq!(struct_to_json(&state)["whoIsMet"], "Bob");
 
     let again = json!({ "whoIsMet": "Bob", "triggers": [2] });
     let diff = kinds.diff_action(&state, other, again.clone()).await;
@@ -300,7 +300,7 @@ async fn action_reruns_when_triggers_change() {
 
 #[tokio::test]
 async fn failed_action_is_not_recorded() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let failing = json!({ "whoIsMet": "Ada", "fails": true, "triggers": 2 });
     let failure = kinds.create_action(failing.clone(), false).await.expect_err("fails");
     assert_eq!(
@@ -318,7 +318,7 @@ async fn failed_action_is_not_recorded() {
 
 #[tokio::test]
 async fn action_supports_check_read_and_delete() {
-    let mut kinds = Kinds::open().await;
+    let mut kinds = KindsServer::open().await;
     let inputs = json!({ "whoIsMet": "Ada", "triggers": 1 });
     let check =
         CheckRequest { urn: GREET.to_owned(), news: Some(object(json!({ "whoIsMet": "A B" }))), ..Default::default() };

@@ -19,8 +19,8 @@ use denobridge_sdk_gen::{BridgedOptions, generate_bridged_lazily};
 use serde_json::json;
 use tonic::Code;
 
-use crate::bridged::Foreign;
-use crate::bridged_provider::{Acme, Bridged};
+use crate::bridged::BridgedServer;
+use crate::bridged_provider::{Acme, BridgedSource};
 use crate::support::{TestServer, connect};
 
 /// Logs the types that it decodes, and fails for the data source `acme_zone`.
@@ -56,15 +56,15 @@ impl LazyAcme {
         Self { acme, catalog: SchemaCatalog::lazy(base, names.into_iter().flatten(), decoder), decoded }
     }
 
-    async fn serve(&self) -> Foreign {
+    async fn serve(&self) -> BridgedServer {
         let mut server = TestServer::serve(Arc::new(self.clone())).await;
-        server.client.parameterize(parameterize()).await.unwrap();
+        server.client.parameterize(parameterize_request()).await.unwrap();
         let urn = "urn:pulumi:dev::project::acme:index/server:Server::t".to_owned();
-        Foreign { server, acme: Arc::clone(&self.acme), urn }
+        BridgedServer { server, acme: Arc::clone(&self.acme), urn }
     }
 }
 
-fn parameterize() -> ParameterizeRequest {
+fn parameterize_request() -> ParameterizeRequest {
     ParameterizeRequest { parameters: Some(Parameters::Args(ParametersArgs::default())) }
 }
 
@@ -93,7 +93,7 @@ impl PackageSource for LazyAcme {
         Ok(ServedPackage {
             provider: Arc::new(Layered(Reencode::new(Arc::new(Layered(self.clone()))))),
             package: generate_bridged_lazily(&self.catalog, &BridgedOptions::new("acme", "1.2.3"), None).unwrap(),
-            ..Bridged(Arc::clone(&self.acme)).resolve(call, parameter).await?
+            ..BridgedSource(Arc::clone(&self.acme)).resolve(call, parameter).await?
         })
     }
 }
@@ -134,7 +134,7 @@ async fn recording_requires_all_secret_properties() {
     let server = PulumiServer::bind(options, Arc::new(LazyAcme::new().await)).unwrap();
     let address = server.address().unwrap();
     tokio::spawn(server.run(std::future::pending()));
-    let error = connect(address).await.parameterize(parameterize()).await.unwrap_err();
+    let error = connect(address).await.parameterize(parameterize_request()).await.unwrap_err();
     assert_eq!(error.message(), "failed to generate the schema for package acme: disk error");
 }
 
@@ -165,9 +165,9 @@ async fn catalog_reflects_layer_schema_changes() {
 
 #[tokio::test]
 async fn around_middleware_observes_catalog_without_decoding() {
-    struct Logged(Layered<LazyAcme>, Mutex<Vec<&'static str>>);
+    struct LoggingMiddleware(Layered<LazyAcme>, Mutex<Vec<&'static str>>);
 
-    impl Around for Logged {
+    impl Around for LoggingMiddleware {
         fn inner(&self) -> &dyn Provider {
             &self.0
         }
@@ -184,7 +184,7 @@ async fn around_middleware_observes_catalog_without_decoding() {
     }
 
     let lazy = LazyAcme::new().await;
-    let provider = Surrounded(Logged(Layered(lazy.clone()), Mutex::default()));
+    let provider = Surrounded(LoggingMiddleware(Layered(lazy.clone()), Mutex::default()));
     provider.schema_catalog(&Call::new()).await.unwrap();
     assert_eq!(*provider.0.1.lock().unwrap(), ["GetProviderSchema"]);
     assert!(lazy.decoded.lock().unwrap().is_empty());

@@ -3,7 +3,7 @@
 use denobridge_pulumi::proto::pulumirpc::CreateRequest;
 use serde_json::json;
 
-use crate::support::{TestServer, json_of, object, urn};
+use crate::support::{TestServer, object, struct_to_json, urn};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn handles_requests_concurrently() {
@@ -30,7 +30,7 @@ async fn accepts_large_and_deep_values() {
         deep = json!({ "a": [deep] });
     }
     let created = server.create(json!({ "thingName": "a", "props": { "large": large, "deep": deep } })).await;
-    let outputs = json_of(&created.expect("creates").properties.expect("outputs"));
+    let outputs = struct_to_json(&created.expect("creates").properties.expect("outputs"));
     assert_eq!(outputs["props"]["large"].as_str().map(str::len), Some(8 << 20));
     assert_eq!(outputs["props"]["deep"], deep);
 }

@@ -12,9 +12,9 @@ use nix::unistd::Pid;
 use serde_json::json;
 use tonic::transport::Channel;
 
-use crate::support::{HANG_GUARD, detail, object, urn};
+use crate::support::{HANG_TIMEOUT, error_detail, object, urn};
 
-fn plugin() -> Command {
+fn plugin_command() -> Command {
     Command::new(env!("CARGO_BIN_EXE_pulumi-resource-demo"))
 }
 
@@ -33,7 +33,7 @@ impl Plugin {
     }
 
     fn start(arguments: &[&str], input: Stdio) -> Self {
-        let mut child = plugin()
+        let mut child = plugin_command()
             .args(arguments)
             .stdin(input)
             .stdout(Stdio::piped())
@@ -59,7 +59,7 @@ impl Plugin {
     }
 
     /// Waits up to `limit` for the process to exit.
-    fn ended(mut self, limit: Duration) -> ExitStatus {
+    fn wait_for_exit(mut self, limit: Duration) -> ExitStatus {
         let begun = Instant::now();
         while begun.elapsed() < limit {
             if let Some(status) = self.child.try_wait().expect("waits") {
@@ -79,7 +79,7 @@ async fn prints_port_and_exits_on_cancel_interrupt() {
     client.get_plugin_info(()).await.expect("answers");
     client.cancel(()).await.expect("cancels");
     plugin.interrupt();
-    assert!(plugin.ended(HANG_GUARD).success());
+    assert!(plugin.wait_for_exit(HANG_TIMEOUT).success());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -87,7 +87,7 @@ async fn exits_with_parent_engine() {
     let mut plugin = Plugin::with_engine(&[]);
     plugin.client().await.get_plugin_info(()).await.expect("answers");
     drop(plugin.child.stdin.take());
-    assert!(plugin.ended(HANG_GUARD).success());
+    assert!(plugin.wait_for_exit(HANG_TIMEOUT).success());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -101,7 +101,7 @@ async fn exits_with_engine_during_call() {
     plugin.wait_for_apply();
     drop(plugin.child.stdin.take());
     let graceful = denobridge_pulumi::server::Options::new("demo", "1.0.0", None).shutdown_limit;
-    assert!(plugin.ended(graceful).success());
+    assert!(plugin.wait_for_exit(graceful).success());
     create.await.expect("no panic").expect_err("was cut off");
 }
 
@@ -111,7 +111,7 @@ async fn manual_start_runs_until_interrupted() {
     std::thread::sleep(Duration::from_millis(300));
     plugin.client().await.get_plugin_info(()).await.expect("answers");
     plugin.interrupt();
-    assert!(plugin.ended(HANG_GUARD).success());
+    assert!(plugin.wait_for_exit(HANG_TIMEOUT).success());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -124,14 +124,14 @@ async fn interrupted_call_returns_partial_state() {
     plugin.wait_for_apply();
     plugin.interrupt();
     let failure = create.await.expect("no panic").expect_err("was cancelled");
-    let kept: ErrorResourceInitFailed = detail(&failure);
+    let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-slow");
-    assert!(plugin.ended(HANG_GUARD).success());
+    assert!(plugin.wait_for_exit(HANG_TIMEOUT).success());
 }
 
 #[test]
 fn prints_version_and_help() {
-    let answer = |argument: &str| plugin().arg(argument).output().expect("runs");
+    let answer = |argument: &str| plugin_command().arg(argument).output().expect("runs");
     let version = answer("--version");
     assert!(version.status.success());
     assert_eq!(String::from_utf8_lossy(&version.stdout), "1.2.3\n");

@@ -5,13 +5,13 @@ use std::time::Duration;
 use denobridge_core::cty::Value;
 use serde_json::json;
 
-use crate::sdk_engine::{Run, Stored};
+use crate::sdk_engine::{PluginRun, StoredResource};
 use crate::sdk_provider::SdkProvider;
 
 /// The instance that creates, and the one that deletes. They differ after a provider upgrade.
-async fn instances(sdk: &SdkProvider, upgraded: bool) -> (Run, Run) {
-    let new = sdk.run().await;
-    let old = if upgraded { sdk.run_beside(&new).await } else { Run(new.0.clone()) };
+async fn instances(sdk: &SdkProvider, upgraded: bool) -> (PluginRun, PluginRun) {
+    let new = sdk.start_run().await;
+    let old = if upgraded { sdk.start_peer_run(&new).await } else { PluginRun(new.0.clone()) };
     (new, old)
 }
 
@@ -19,9 +19,9 @@ async fn instances(sdk: &SdkProvider, upgraded: bool) -> (Run, Run) {
 async fn keeps_shared_object_across_urns_and_instances() {
     for (name, upgraded) in [("t", false), ("shifted", false), ("t", true), ("shifted", true)] {
         let sdk = SdkProvider::default();
-        let old = sdk.deployed("t", json!({"name": "a", "hosts": ["one"]})).await;
+        let old = sdk.deploy("t", json!({"name": "a", "hosts": ["one"]})).await;
         let (mut creates, mut deletes) = instances(&sdk, upgraded).await;
-        creates.create(&Stored::new(name, json!({"name": "a", "hosts": ["one", "two"]})), 0.0).await.unwrap();
+        creates.create(&StoredResource::new(name, json!({"name": "a", "hosts": ["one", "two"]})), 0.0).await.unwrap();
         deletes.delete(&old).await.unwrap();
         assert_eq!((sdk.names(), sdk.server().applies), (vec!["a".to_owned()], 2), "{name} {upgraded}");
     }
@@ -30,9 +30,9 @@ async fn keeps_shared_object_across_urns_and_instances() {
 #[tokio::test]
 async fn keeps_object_shared_with_unchanged_resource() {
     let sdk = SdkProvider::default();
-    let old = sdk.deployed("old", json!({"name": "a"})).await;
-    let mut run = sdk.run().await;
-    run.register(&old.renamed("imported"), &old.inputs).await;
+    let old = sdk.deploy("old", json!({"name": "a"})).await;
+    let mut run = sdk.start_run().await;
+    run.register(&old.with_alias("imported"), &old.inputs).await;
     run.delete(&old).await.unwrap();
     assert_eq!(sdk.names(), ["a"]);
 }
@@ -40,20 +40,20 @@ async fn keeps_object_shared_with_unchanged_resource() {
 #[tokio::test]
 async fn leaves_unreachable_object_on_old_server() {
     let (old_server, new_server) = (SdkProvider::default(), SdkProvider::default());
-    let stored = old_server.deployed("t", json!({"name": "a"})).await;
+    let stored = old_server.deploy("t", json!({"name": "a"})).await;
     new_server.server().options.refresh_before_update = true;
-    let mut new = new_server.run().await;
+    let mut new = new_server.start_run().await;
     assert_eq!(new.register(&stored, &stored.inputs).await.replaces, ["id"]);
-    old_server.run_beside(&new).await.delete(&stored).await.unwrap();
+    old_server.start_peer_run(&new).await.delete(&stored).await.unwrap();
     assert_eq!(old_server.names(), ["a"]);
 }
 
 #[tokio::test]
 async fn unrelated_objects_are_not_read() {
     let sdk = SdkProvider::default();
-    let old = sdk.deployed("old", json!({"name": "a"})).await;
-    let mut run = sdk.run().await;
-    run.create(&Stored::new("new", json!({"name": "b"})), 0.0).await.unwrap();
+    let old = sdk.deploy("old", json!({"name": "a"})).await;
+    let mut run = sdk.start_run().await;
+    run.create(&StoredResource::new("new", json!({"name": "b"})), 0.0).await.unwrap();
     run.delete(&old).await.unwrap();
     assert_eq!((sdk.names(), sdk.server().reads), (vec!["b".to_owned()], 0));
 }
@@ -62,26 +62,26 @@ async fn unrelated_objects_are_not_read() {
 async fn restores_replacement_across_alias_and_upgrade() {
     for upgraded in [false, true] {
         let sdk = SdkProvider::default();
-        let old = sdk.deployed("t", json!({"name": "a", "owner": "me", "zone": "west"})).await;
-        let new = Stored::new("renamed", json!({"name": "b", "owner": "me", "zone": "east"}));
+        let old = sdk.deploy("t", json!({"name": "a", "owner": "me", "zone": "west"})).await;
+        let new = StoredResource::new("renamed", json!({"name": "b", "owner": "me", "zone": "east"}));
         let (mut creates, mut deletes) = instances(&sdk, upgraded).await;
-        creates.register(&old.renamed("renamed"), &new.inputs).await;
+        creates.register(&old.with_alias("renamed"), &new.inputs).await;
         creates.create(&new, 0.0).await.unwrap();
         sdk.server().side_effect = Some(|objects| {
             objects.values_mut().for_each(|object| *object = object.clone().with_attribute("owner", Value::string("")));
         });
         deletes.delete(&old).await.unwrap();
         assert_eq!((sdk.names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "me".to_owned()));
-        creates.0.logged("also modified the object of \"renamed\"").await;
+        creates.0.wait_for_log("also modified the object of \"renamed\"").await;
     }
 }
 
 #[tokio::test]
 async fn recreates_removed_replacement() {
     let sdk = SdkProvider::default();
-    let old = sdk.deployed("t", json!({"name": "a"})).await;
-    let mut run = sdk.run().await;
-    run.create(&Stored::new("t", json!({"name": "b"})), 0.0).await.unwrap();
+    let old = sdk.deploy("t", json!({"name": "a"})).await;
+    let mut run = sdk.start_run().await;
+    run.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
     sdk.server().side_effect = Some(|objects| objects.clear());
     run.delete(&old).await.unwrap();
     assert_eq!(sdk.names(), ["b"]);
@@ -90,9 +90,9 @@ async fn recreates_removed_replacement() {
 #[tokio::test]
 async fn skips_restore_with_pending_update() {
     let sdk = SdkProvider::default();
-    let old = sdk.deployed("old", json!({"name": "a"})).await;
-    let other = sdk.deployed("other", json!({"name": "b"})).await;
-    let mut run = sdk.run().await;
+    let old = sdk.deploy("old", json!({"name": "a"})).await;
+    let other = sdk.deploy("other", json!({"name": "b"})).await;
+    let mut run = sdk.start_run().await;
     // Its new inputs make it similar to the deleted object, and its update renames it during the deletion.
     run.register(&other, &old.inputs).await;
     sdk.server().side_effect = Some(|objects| objects.clear());
@@ -104,11 +104,11 @@ async fn skips_restore_with_pending_update() {
 async fn restores_or_defers_similar_objects() {
     let sdk = SdkProvider::default();
     let inputs = |name: &str| json!({"name": name, "owner": "group", "hosts": ["user"]});
-    let old = sdk.deployed("old", inputs("label")).await;
-    let mut run = sdk.run().await;
+    let old = sdk.deploy("old", inputs("label")).await;
+    let mut run = sdk.start_run().await;
     let mut created = Vec::new();
     for name in ["a", "b", "c", "d", "e"] {
-        created.push(run.create(&Stored::new(name, inputs(name)), 0.0).await.unwrap());
+        created.push(run.create(&StoredResource::new(name, inputs(name)), 0.0).await.unwrap());
     }
     sdk.server().side_effect = Some(|objects| objects.retain(|name, _| !["a", "e"].contains(&name.as_str())));
     run.delete(&old).await.unwrap();
@@ -119,10 +119,10 @@ async fn restores_or_defers_similar_objects() {
 #[tokio::test]
 async fn retry_fails_while_replacement_is_missing() {
     let sdk = SdkProvider::default();
-    let old = sdk.deployed("t", json!({"name": "a"})).await;
-    let new = sdk.deployed("t", json!({"name": "b"})).await;
+    let old = sdk.deploy("t", json!({"name": "a"})).await;
+    let new = sdk.deploy("t", json!({"name": "b"})).await;
     sdk.server().objects.remove("b");
-    let mut run = sdk.run().await;
+    let mut run = sdk.start_run().await;
     run.register(&new, &new.inputs).await;
     assert!(run.delete(&old).await.unwrap_err().message().contains("pulumi up --refresh"));
     assert_eq!(sdk.names(), ["a"]);
@@ -131,9 +131,9 @@ async fn retry_fails_while_replacement_is_missing() {
 #[tokio::test]
 async fn unreadable_replacement_allows_unrelated_deletion() {
     let sdk = SdkProvider::default();
-    let old = sdk.deployed("t", json!({"name": "a"})).await;
-    let mut run = sdk.run().await;
-    run.create(&Stored::new("t", json!({"name": "b"})), 0.0).await.unwrap();
+    let old = sdk.deploy("t", json!({"name": "a"})).await;
+    let mut run = sdk.start_run().await;
+    run.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
     sdk.server().unreadable = true;
     run.delete(&old).await.unwrap();
     assert_eq!(sdk.names(), ["b"]);
@@ -142,10 +142,10 @@ async fn unreadable_replacement_allows_unrelated_deletion() {
 #[tokio::test]
 async fn waits_for_concurrent_create() {
     let sdk = SdkProvider::default();
-    let old = sdk.deployed("second", json!({"name": "a"})).await;
+    let old = sdk.deploy("second", json!({"name": "a"})).await;
     let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
     let (mut creates, mut deletes) = instances(&sdk, false).await;
-    let new = Stored::new("first", old.inputs.clone());
+    let new = StoredResource::new("first", old.inputs.clone());
     let open_gate = async {
         while sdk.server().applies < 2 {
             tokio::time::sleep(Duration::from_millis(5)).await;

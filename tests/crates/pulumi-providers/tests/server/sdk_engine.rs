@@ -8,28 +8,28 @@ use serde_json::Value as Json;
 use tonic::Status;
 
 use crate::sdk_provider::SdkProvider;
-use crate::support::{TestServer, UNKNOWN, detail, json_of, object};
+use crate::support::{TestServer, UNKNOWN, error_detail, object, struct_to_json};
 
 /// A resource in the stack's state.
 #[derive(Clone, Debug)]
-pub struct Stored {
+pub struct StoredResource {
     pub urn: String,
     pub inputs: Json,
     pub outputs: Struct,
 }
 
-impl Stored {
+impl StoredResource {
     pub fn output(&self, name: &str) -> Json {
-        json_of(&self.outputs)[name].clone()
+        struct_to_json(&self.outputs)[name].clone()
     }
 
     /// The state after a partial failure: the old inputs and the returned outputs.
-    pub fn after(&self, failure: &Status) -> Self {
-        Self { outputs: detail::<ErrorResourceInitFailed>(failure).properties.unwrap(), ..self.clone() }
+    pub fn after_failure(&self, failure: &Status) -> Self {
+        Self { outputs: error_detail::<ErrorResourceInitFailed>(failure).properties.unwrap(), ..self.clone() }
     }
 
     /// The same state under an alias.
-    pub fn renamed(&self, name: &str) -> Self {
+    pub fn with_alias(&self, name: &str) -> Self {
         Self { outputs: self.outputs.clone(), ..Self::new(name, self.inputs.clone()) }
     }
 
@@ -43,27 +43,27 @@ impl Stored {
 }
 
 /// One plugin process of one deployment.
-pub struct Run(pub TestServer);
+pub struct PluginRun(pub TestServer);
 
 impl SdkProvider {
-    pub async fn run(&self) -> Run {
-        Run(TestServer::serve(Arc::new(self.clone())).await)
+    pub async fn start_run(&self) -> PluginRun {
+        PluginRun(TestServer::serve(Arc::new(self.clone())).await)
     }
 
     /// Another provider instance in the same deployment.
-    pub async fn run_beside(&self, other: &Run) -> Run {
-        Run(other.0.serve_beside(Arc::new(self.clone())).await)
+    pub async fn start_peer_run(&self, other: &PluginRun) -> PluginRun {
+        PluginRun(other.0.serve_peer(Arc::new(self.clone())).await)
     }
 
     /// Creates a resource in a deployment of its own.
-    pub async fn deployed(&self, name: &str, inputs: Json) -> Stored {
-        self.run().await.create(&Stored::new(name, inputs), 0.0).await.unwrap()
+    pub async fn deploy(&self, name: &str, inputs: Json) -> StoredResource {
+        self.start_run().await.create(&StoredResource::new(name, inputs), 0.0).await.unwrap()
     }
 }
 
-impl Run {
+impl PluginRun {
     /// Returns the checked inputs. A resource without outputs is new.
-    pub async fn check(&mut self, stored: &Stored, inputs: &Json) -> Json {
+    pub async fn check(&mut self, stored: &StoredResource, inputs: &Json) -> Json {
         let request = CheckRequest {
             urn: stored.urn.clone(),
             olds: (stored.outputs != Struct::default()).then(|| object(stored.inputs.clone())),
@@ -73,10 +73,10 @@ impl Run {
         };
         let response = self.0.client.check(request).await.unwrap().into_inner();
         assert_eq!(response.failures, []);
-        json_of(&response.inputs.unwrap())
+        struct_to_json(&response.inputs.unwrap())
     }
 
-    pub async fn diff(&mut self, stored: &Stored, inputs: Json, ignored: &[&str]) -> DiffResponse {
+    pub async fn diff(&mut self, stored: &StoredResource, inputs: Json, ignored: &[&str]) -> DiffResponse {
         let request = DiffRequest {
             urn: stored.urn.clone(),
             olds: Some(stored.outputs.clone()),
@@ -89,29 +89,32 @@ impl Run {
     }
 
     /// Check and Diff, followed by the second Check of a replacement.
-    pub async fn register(&mut self, stored: &Stored, inputs: &Json) -> DiffResponse {
+    pub async fn register(&mut self, stored: &StoredResource, inputs: &Json) -> DiffResponse {
         let checked = self.check(stored, inputs).await;
         let diff = self.diff(stored, checked, &[]).await;
         if !diff.replaces.is_empty() {
-            self.check(&Stored { outputs: Struct::default(), ..stored.clone() }, inputs).await;
+            self.check(&StoredResource { outputs: Struct::default(), ..stored.clone() }, inputs).await;
         }
         diff
     }
 
     /// Whether the engine would delete a resource whose `zone` depends on the resource being replaced.
-    pub async fn probe_deletes(&mut self, stored: &Stored) -> bool {
+    pub async fn probe_deletes(&mut self, stored: &StoredResource) -> bool {
         let mut inputs = stored.inputs.clone();
         inputs["zone"] = UNKNOWN.into();
         !self.diff(stored, inputs, &[]).await.replaces.is_empty()
     }
 
-    pub async fn create(&mut self, new: &Stored, timeout: f64) -> Result<Stored, Status> {
+    pub async fn create(&mut self, new: &StoredResource, timeout: f64) -> Result<StoredResource, Status> {
         let properties = Some(object(new.inputs.clone()));
         let request = CreateRequest { urn: new.urn.clone(), properties, timeout, ..Default::default() };
-        Ok(Stored { outputs: self.0.client.create(request).await?.into_inner().properties.unwrap(), ..new.clone() })
+        Ok(StoredResource {
+            outputs: self.0.client.create(request).await?.into_inner().properties.unwrap(),
+            ..new.clone()
+        })
     }
 
-    pub async fn update(&mut self, stored: &Stored, inputs: &Json) -> Result<Stored, Status> {
+    pub async fn update(&mut self, stored: &StoredResource, inputs: &Json) -> Result<StoredResource, Status> {
         let request = UpdateRequest {
             urn: stored.urn.clone(),
             olds: Some(stored.outputs.clone()),
@@ -120,23 +123,23 @@ impl Run {
             ..Default::default()
         };
         let outputs = self.0.client.update(request).await?.into_inner().properties.unwrap();
-        Ok(Stored { urn: stored.urn.clone(), inputs: inputs.clone(), outputs })
+        Ok(StoredResource { urn: stored.urn.clone(), inputs: inputs.clone(), outputs })
     }
 
     /// Refreshes a resource, or imports `id` if the resource is new.
-    pub async fn read(&mut self, stored: &Stored, id: &str) -> Stored {
+    pub async fn read(&mut self, stored: &StoredResource, id: &str) -> StoredResource {
         let (properties, inputs) = (Some(stored.outputs.clone()), Some(object(stored.inputs.clone())));
         let request =
             ReadRequest { urn: stored.urn.clone(), id: id.to_owned(), properties, inputs, ..Default::default() };
         let response = self.0.client.read(request).await.unwrap().into_inner();
-        Stored {
+        StoredResource {
             urn: stored.urn.clone(),
-            inputs: json_of(&response.inputs.unwrap()),
+            inputs: struct_to_json(&response.inputs.unwrap()),
             outputs: response.properties.unwrap(),
         }
     }
 
-    pub async fn delete(&mut self, stored: &Stored) -> Result<(), Status> {
+    pub async fn delete(&mut self, stored: &StoredResource) -> Result<(), Status> {
         let request = DeleteRequest {
             urn: stored.urn.clone(),
             properties: Some(stored.outputs.clone()),

@@ -5,24 +5,24 @@ use std::time::Duration;
 use denobridge_core::cty::Value;
 use serde_json::json;
 
-use crate::sdk_engine::Stored;
+use crate::sdk_engine::StoredResource;
 use crate::sdk_provider::SdkProvider;
-use crate::support::{HANG_GUARD, STOP_GRACE, json_of, object, secret};
+use crate::support::{HANG_TIMEOUT, STOP_GRACE, object, secret, struct_to_json};
 
 #[tokio::test]
 async fn retry_completes_failed_update() {
     for (written, unreadable) in [(&[][..], false), (&[], true), (&["name"], false), (&["name"], true)] {
         let sdk = SdkProvider::default();
-        let old = sdk.deployed("t", json!({"name": "a", "owner": "old", "password": "old"})).await;
+        let old = sdk.deploy("t", json!({"name": "a", "owner": "old", "password": "old"})).await;
         let wanted = json!({"name": "b", "owner": "new", "password": secret(json!("canary"))});
         sdk.server().fail_after = Some(written);
         sdk.server().unreadable = unreadable;
-        let failed = old.after(&sdk.run().await.update(&old, &wanted).await.unwrap_err());
+        let failed = old.after_failure(&sdk.start_run().await.update(&old, &wanted).await.unwrap_err());
         assert_eq!(failed.output("owner"), "old");
-        assert!(!json_of(&failed.outputs).to_string().contains("canary"));
+        assert!(!struct_to_json(&failed.outputs).to_string().contains("canary"));
 
         sdk.server().unreadable = false;
-        let mut run = sdk.run().await;
+        let mut run = sdk.start_run().await;
         let diff = run.register(&failed, &wanted).await;
         assert_eq!(diff.diffs, ["name", "owner", "password"][written.len()..]);
         let done = run.update(&failed, &wanted).await.unwrap();
@@ -35,13 +35,14 @@ async fn retry_completes_failed_update() {
 async fn destroy_after_failed_rename_spares_other_object() {
     for unreadable in [false, true] {
         let sdk = SdkProvider::default();
-        sdk.deployed("other", json!({"name": "theirs"})).await;
-        let mine = sdk.deployed("t", json!({"name": "mine"})).await;
+        sdk.deploy("other", json!({"name": "theirs"})).await;
+        let mine = sdk.deploy("t", json!({"name": "mine"})).await;
         sdk.server().fail_after = Some(&[]);
         sdk.server().unreadable = unreadable;
-        let failed = mine.after(&sdk.run().await.update(&mine, &json!({"name": "theirs"})).await.unwrap_err());
+        let failed =
+            mine.after_failure(&sdk.start_run().await.update(&mine, &json!({"name": "theirs"})).await.unwrap_err());
         sdk.server().unreadable = false;
-        sdk.run().await.delete(&failed).await.unwrap();
+        sdk.start_run().await.delete(&failed).await.unwrap();
         assert_eq!(sdk.names(), ["theirs"]);
     }
 }
@@ -49,25 +50,25 @@ async fn destroy_after_failed_rename_spares_other_object() {
 #[tokio::test]
 async fn detects_unmarked_failed_update() {
     let sdk = SdkProvider::default();
-    sdk.deployed("other", json!({"name": "theirs"})).await;
-    let mine = sdk.deployed("t", json!({"name": "mine", "password": "old"})).await;
+    sdk.deploy("other", json!({"name": "theirs"})).await;
+    let mine = sdk.deploy("t", json!({"name": "mine", "password": "old"})).await;
     let wanted = json!({"name": "theirs", "password": "new", "owner": "added"});
-    let planned = SdkProvider::default().deployed("t", wanted.clone()).await;
-    let failed = Stored { outputs: planned.outputs, ..mine };
-    let mut run = sdk.run().await;
+    let planned = SdkProvider::default().deploy("t", wanted.clone()).await;
+    let failed = StoredResource { outputs: planned.outputs, ..mine };
+    let mut run = sdk.start_run().await;
     assert_eq!(run.register(&failed, &wanted).await.diffs, ["name", "owner", "password"]);
-    assert!(run.0.logged("has outdated values for").await.message.contains("`name`"));
-    assert_eq!(sdk.run().await.read(&failed, "id").await.output("name"), "mine");
-    sdk.run().await.delete(&failed).await.unwrap();
+    assert!(run.0.wait_for_log("has outdated values for").await.message.contains("`name`"));
+    assert_eq!(sdk.start_run().await.read(&failed, "id").await.output("name"), "mine");
+    sdk.start_run().await.delete(&failed).await.unwrap();
     assert_eq!(sdk.names(), ["theirs"]);
 }
 
 #[tokio::test]
 async fn unmarked_failed_create_refreshes_without_replacing() {
     let sdk = SdkProvider::default();
-    let stored = sdk.deployed("t", json!({"name": "a", "owner": "wanted"})).await;
+    let stored = sdk.deploy("t", json!({"name": "a", "owner": "wanted"})).await;
     sdk.set("a", "owner", Value::string(""));
-    let mut run = sdk.run().await;
+    let mut run = sdk.start_run().await;
     assert!(run.register(&stored, &stored.inputs).await.replaces.is_empty());
     sdk.server().unreadable = true;
     assert!(run.update(&stored, &stored.inputs).await.unwrap_err().message().contains("Unreachable"));
@@ -79,63 +80,64 @@ async fn unmarked_failed_create_refreshes_without_replacing() {
 #[tokio::test]
 async fn failed_create_stays_tainted_until_replaced() {
     let sdk = SdkProvider::default();
-    let new = Stored::new("t", json!({"name": "a"}));
+    let new = StoredResource::new("t", json!({"name": "a"}));
     sdk.server().fail_after = Some(&[]);
-    let failed = new.after(&sdk.run().await.create(&new, 0.0).await.unwrap_err());
-    let refreshed = sdk.run().await.read(&failed, "id-1").await;
-    let retried = failed.after(&sdk.run().await.update(&failed, &new.inputs).await.unwrap_err());
+    let failed = new.after_failure(&sdk.start_run().await.create(&new, 0.0).await.unwrap_err());
+    let refreshed = sdk.start_run().await.read(&failed, "id-1").await;
+    let retried = failed.after_failure(&sdk.start_run().await.update(&failed, &new.inputs).await.unwrap_err());
     for stored in [&failed, &refreshed, &retried] {
-        let diff = sdk.run().await.register(stored, &new.inputs).await;
+        let diff = sdk.start_run().await.register(stored, &new.inputs).await;
         assert_eq!((diff.replaces, diff.delete_before_replace), (vec!["id".to_owned()], true));
     }
-    let mut edited = json_of(&failed.outputs);
+    let mut edited = struct_to_json(&failed.outputs);
     edited["__meta"] = "{}".into();
-    let cleared = Stored { outputs: object(edited), ..new.clone() };
-    assert!(sdk.run().await.register(&cleared, &new.inputs).await.replaces.is_empty());
+    let cleared = StoredResource { outputs: object(edited), ..new.clone() };
+    assert!(sdk.start_run().await.register(&cleared, &new.inputs).await.replaces.is_empty());
     sdk.server().unreadable = true;
-    sdk.run().await.delete(&failed).await.unwrap();
+    sdk.start_run().await.delete(&failed).await.unwrap();
     assert!(sdk.names().is_empty());
 }
 
 #[tokio::test]
 async fn undecodable_response_keeps_object_untainted() {
     let sdk = SdkProvider::default();
-    let new = Stored::new("t", json!({"name": "a"}));
+    let new = StoredResource::new("t", json!({"name": "a"}));
     sdk.server().garbled = true;
-    let stored = new.after(&sdk.run().await.create(&new, 0.0).await.unwrap_err());
+    let stored = new.after_failure(&sdk.start_run().await.create(&new, 0.0).await.unwrap_err());
     assert_eq!(stored.output("thingId"), "id-1");
-    assert!(sdk.run().await.register(&stored, &new.inputs).await.replaces.is_empty());
+    assert!(sdk.start_run().await.register(&stored, &new.inputs).await.replaces.is_empty());
 }
 
 #[tokio::test]
 async fn timeout_waits_for_create_without_cancelling() {
     let sdk = SdkProvider::default();
     let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
-    let mut run = sdk.run().await;
+    let mut run = sdk.start_run().await;
     let log = run.0.log.clone();
     tokio::spawn(async move {
         let warned = || log.lock().unwrap().iter().any(|line| line.message.contains("customTimeouts.create"));
         let started = std::time::Instant::now();
-        while !warned() && started.elapsed() < HANG_GUARD {
+        while !warned() && started.elapsed() < HANG_TIMEOUT {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         // A native provider's call would be abandoned after this period.
         tokio::time::sleep(STOP_GRACE * 2).await;
         drop(gate);
     });
-    let stored = run.create(&Stored::new("t", json!({"name": "a"})), 0.1).await.unwrap();
+    let stored = run.create(&StoredResource::new("t", json!({"name": "a"})), 0.1).await.unwrap();
     assert_eq!((stored.output("thingId"), sdk.server().cancelled), (json!("id-1"), false));
-    run.0.logged("customTimeouts.create").await;
+    run.0.wait_for_log("customTimeouts.create").await;
 }
 
 #[tokio::test]
 async fn ctrl_c_cancels_create_and_awaits_result() {
     let sdk = SdkProvider::default();
     let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
-    let mut run = sdk.run().await;
+    let mut run = sdk.start_run().await;
     let mut client = run.0.client.clone();
-    let create =
-        tokio::spawn(async move { run.create(&Stored::new("t", json!({"name": "a"})), 0.0).await.map(|it| (it, run)) });
+    let create = tokio::spawn(async move {
+        run.create(&StoredResource::new("t", json!({"name": "a"})), 0.0).await.map(|it| (it, run))
+    });
     while sdk.server().applies == 0 && !create.is_finished() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }

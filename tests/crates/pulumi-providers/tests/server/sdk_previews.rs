@@ -4,7 +4,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_pulumi::proto::pulumirpc::diff_response::DiffChanges;
 use serde_json::{Value as Json, json};
 
-use crate::sdk_engine::Stored;
+use crate::sdk_engine::StoredResource;
 use crate::sdk_provider::SdkProvider;
 use crate::support::UNKNOWN;
 
@@ -12,8 +12,8 @@ use crate::support::UNKNOWN;
 async fn preview(mut old: Json, mut new: Json) -> Vec<String> {
     (old["name"], new["name"]) = ("a".into(), "a".into());
     let sdk = SdkProvider::default();
-    let stored = sdk.deployed("t", old).await;
-    let diff = sdk.run().await.register(&stored, &new).await.detailed_diff;
+    let stored = sdk.deploy("t", old).await;
+    let diff = sdk.start_run().await.register(&stored, &new).await.detailed_diff;
     diff.iter()
         .map(|(path, it)| format!("{:?} {path}{}", it.kind(), if it.input_diff { " (inputs)" } else { "" }))
         .collect()
@@ -69,10 +69,10 @@ async fn unknown_blocks_are_valid_changes() {
 #[tokio::test]
 async fn unknown_block_count_warns_of_replacement() {
     let sdk = SdkProvider::default();
-    let stored = sdk.deployed("t", json!({"name": "a"})).await;
-    let mut run = sdk.run().await;
+    let stored = sdk.deploy("t", json!({"name": "a"})).await;
+    let mut run = sdk.start_run().await;
     run.register(&stored, &json!({"name": "a", "rules": UNKNOWN})).await;
-    assert!(run.0.logged("may require a replacement").await.message.starts_with("`rules`"));
+    assert!(run.0.wait_for_log("may require a replacement").await.message.starts_with("`rules`"));
 }
 
 #[tokio::test]
@@ -85,34 +85,34 @@ async fn types_unknowns_inside_dynamic_values() {
 #[tokio::test]
 async fn ignores_key_of_unset_map() {
     let sdk = SdkProvider::default();
-    let tagged = sdk.deployed("t", json!({"name": "a", "tags": {"Owner": "ops"}})).await;
-    let stored = Stored { inputs: json!({"name": "a"}), ..tagged };
-    let diff = sdk.run().await.diff(&stored, stored.inputs.clone(), &["tags.Owner"]).await;
+    let tagged = sdk.deploy("t", json!({"name": "a", "tags": {"Owner": "ops"}})).await;
+    let stored = StoredResource { inputs: json!({"name": "a"}), ..tagged };
+    let diff = sdk.start_run().await.diff(&stored, stored.inputs.clone(), &["tags.Owner"]).await;
     assert_eq!(diff.changes(), DiffChanges::DiffNone);
 }
 
 #[tokio::test]
 async fn existing_resource_is_not_auto_named() {
     let sdk = SdkProvider::default();
-    let stored = Stored { inputs: json!({}), ..sdk.deployed("t", json!({"name": "chosen-by-provider"})).await };
-    assert_eq!(sdk.run().await.check(&stored, &json!({})).await, json!({}));
+    let stored = StoredResource { inputs: json!({}), ..sdk.deploy("t", json!({"name": "chosen-by-provider"})).await };
+    assert_eq!(sdk.start_run().await.check(&stored, &json!({})).await, json!({}));
 }
 
 #[tokio::test]
 async fn import_keeps_needed_zeros_and_drops_conflicts() {
     let sdk = SdkProvider::default();
     let inputs = json!({"name": "a", "inherit": false, "zone": "west", "spec": {}});
-    sdk.deployed("t", inputs.clone()).await;
+    sdk.deploy("t", inputs.clone()).await;
     sdk.set("a", "zone_id", Value::string("z-1"));
-    assert_eq!(sdk.run().await.read(&Stored::new("t", json!({})), "a").await.inputs, inputs);
+    assert_eq!(sdk.start_run().await.read(&StoredResource::new("t", json!({})), "a").await.inputs, inputs);
 }
 
 #[tokio::test]
 async fn import_lists_unreadable_inputs() {
     let sdk = SdkProvider::default();
-    sdk.deployed("t", json!({"name": "a"})).await;
+    sdk.deploy("t", json!({"name": "a"})).await;
     sdk.set("a", "inherit", Value::null(Type::Bool));
-    let mut run = sdk.run().await;
-    assert_eq!(run.read(&Stored::new("t", json!({})), "a").await.inputs, json!({"name": "a"}));
-    run.0.logged("cannot read back these inputs: `inherit`").await;
+    let mut run = sdk.start_run().await;
+    assert_eq!(run.read(&StoredResource::new("t", json!({})), "a").await.inputs, json!({"name": "a"}));
+    run.0.wait_for_log("cannot read back these inputs: `inherit`").await;
 }

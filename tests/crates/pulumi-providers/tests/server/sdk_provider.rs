@@ -14,7 +14,7 @@ use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Pr
 use denobridge_pulumi::{Conventions, LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage};
 use denobridge_sdk_gen::{BridgedOptions, generate_bridged};
 
-use crate::bridged_schema::{attribute, block, schema_of};
+use crate::bridged_schema::{attribute, block, build_schema};
 
 #[derive(Default)]
 pub struct Server {
@@ -48,7 +48,7 @@ impl SdkProvider {
     }
 
     pub fn get(&self, name: &str, attribute: &str) -> String {
-        string(&self.server().objects[name], attribute)
+        get_string(&self.server().objects[name], attribute)
     }
 
     pub fn set(&self, name: &str, attribute: &str, value: Value) {
@@ -71,18 +71,18 @@ fn schema() -> ProviderSchema {
     let spec =
         vec![attribute("verbs", Type::set(Type::String), "o"), attribute("labels", Type::map(Type::String), "o")];
     let blocks = vec![block("rule", Nesting::Set, 0, rule), block("spec", Nesting::List, 1, spec)];
-    ProviderSchema { resources: [("sdk_thing".into(), schema_of(attributes, blocks))].into(), ..Default::default() }
+    ProviderSchema { resources: [("sdk_thing".into(), build_schema(attributes, blocks))].into(), ..Default::default() }
 }
 
 fn decode(value: &DynamicValue) -> Value {
     value.decode(&schema().resources["sdk_thing"].implied_type()).unwrap()
 }
 
-fn part(object: &Value, name: &str) -> Value {
+fn get_attribute(object: &Value, name: &str) -> Value {
     object.attribute(name).unwrap().clone()
 }
 
-fn string(object: &Value, name: &str) -> String {
+fn get_string(object: &Value, name: &str) -> String {
     object.attribute(name).and_then(Value::as_str).unwrap_or_default().to_owned()
 }
 
@@ -91,23 +91,23 @@ fn error(summary: &str, attribute: &str) -> Diagnostics {
 }
 
 fn or_default(object: Value, name: &str, default: Value) -> Value {
-    if part(&object, name).is_null() { object.with_attribute(name, default) } else { object }
+    if get_attribute(&object, name).is_null() { object.with_attribute(name, default) } else { object }
 }
 
-fn planned(prior: &Value, proposed: Value) -> Value {
+fn plan_state(prior: &Value, proposed: Value) -> Value {
     let mut planned =
         or_default(or_default(proposed, "id", Value::unknown(Type::String)), "inherit", Value::bool(true));
-    let rules = part(&planned, "rule");
+    let rules = get_attribute(&planned, "rule");
     let normalised = rules.children().map(|rule| match rule.attribute("protocol").and_then(Value::as_str) {
         Some(protocol) => rule.clone().with_attribute("protocol", Value::string(protocol.to_lowercase())),
         None => rule.clone(),
     });
     let normalised = Value::set(rules.ty().element().unwrap().clone(), normalised);
-    planned = planned.with_attribute("rule", if rules.is_known() { normalised } else { part(prior, "rule") });
-    let mut tags = part(&planned, "tags").as_entries().cloned().unwrap_or_default();
+    planned = planned.with_attribute("rule", if rules.is_known() { normalised } else { get_attribute(prior, "rule") });
+    let mut tags = get_attribute(&planned, "tags").as_entries().cloned().unwrap_or_default();
     tags.insert("team".into(), Value::string("core"));
     planned = planned.with_attribute("tags_all", Value::map(Type::String, tags));
-    match part(&planned, "spec").as_elements() {
+    match get_attribute(&planned, "spec").as_elements() {
         Some([spec]) if spec.is_known() && !prior.is_null() && !same_value(prior, &planned) => {
             let spec = or_default(spec.clone(), "labels", Value::map::<&str>(Type::String, []));
             planned.with_attribute("spec", Value::list(spec.ty(), [spec]))
@@ -133,10 +133,10 @@ impl Provider for SdkProvider {
         request: ValidateResourceConfigRequest,
     ) -> Result<ValidateResourceConfigResponse, CallError> {
         let config = decode(&request.config);
-        let rules = part(&config, "rule");
+        let rules = get_attribute(&config, "rule");
         let diagnostics = if !rules.is_known() || !rules.children().all(Value::is_known) {
             error("Value Conversion Error", "rule")
-        } else if !part(&config, "zone").is_null() && !part(&config, "zone_id").is_null() {
+        } else if !get_attribute(&config, "zone").is_null() && !get_attribute(&config, "zone_id").is_null() {
             error("Conflicting configuration arguments", "zone")
         } else {
             Diagnostics::new()
@@ -149,8 +149,8 @@ impl Provider for SdkProvider {
         _: &Call,
         request: PlanResourceChangeRequest,
     ) -> Result<PlanResourceChangeResponse, CallError> {
-        let planned = planned(&decode(&request.prior_state), decode(&request.proposed_new_state));
-        let untyped = part(&planned, "manifest").children().any(|value| value.ty() == Type::Dynamic);
+        let planned = plan_state(&decode(&request.prior_state), decode(&request.proposed_new_state));
+        let untyped = get_attribute(&planned, "manifest").children().any(|value| value.ty() == Type::Dynamic);
         Ok(PlanResourceChangeResponse {
             diagnostics: if untyped { error("Map elements differ in type", "manifest") } else { Diagnostics::new() },
             planned_state: planned.into(),
@@ -171,7 +171,7 @@ impl Provider for SdkProvider {
         let mut server = self.server();
         server.cancelled = call.cancellation().is_cancelled();
         let (prior, planned) = (decode(&request.prior_state), decode(&request.planned_state));
-        let existing = server.objects.remove(&string(&prior, "name"));
+        let existing = server.objects.remove(&get_string(&prior, "name"));
         if planned.is_null() {
             server.side_effect.inspect(|side_effect| side_effect(&mut server.objects));
             return Ok(ApplyResourceChangeResponse::default());
@@ -179,10 +179,12 @@ impl Provider for SdkProvider {
         let state = or_default(unknowns_as_null(&planned), "id", Value::string(format!("id-{}", server.applies)));
         let failure = server.fail_after.take();
         let object = match failure.zip(existing) {
-            Some((written, old)) => written.iter().fold(old, |old, name| old.with_attribute(*name, part(&state, name))),
+            Some((written, old)) => {
+                written.iter().fold(old, |old, name| old.with_attribute(*name, get_attribute(&state, name)))
+            }
             None => state.clone(),
         };
-        server.objects.insert(string(&object, "name"), object);
+        server.objects.insert(get_string(&object, "name"), object);
         let new_state = if server.garbled {
             let garbled = state.with_attribute("hosts", Value::object([("a", Value::tuple([Value::number(1)]))]));
             DynamicValue::MessagePack(msgpack::encode(&garbled, &garbled.ty()).unwrap())
@@ -196,8 +198,8 @@ impl Provider for SdkProvider {
     async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
         let (mut server, state) = (self.server(), decode(&request.current_state));
         server.reads += 1;
-        let found = server.objects.get(&string(&state, "name")).cloned();
-        let found = found.map(|found| found.with_attribute("password", part(&state, "password")).into());
+        let found = server.objects.get(&get_string(&state, "name")).cloned();
+        let found = found.map(|found| found.with_attribute("password", get_attribute(&state, "password")).into());
         let diagnostics = if server.unreadable { error("Unreachable", "id") } else { Diagnostics::new() };
         Ok(ReadResourceResponse { new_state: found.unwrap_or_default(), diagnostics, ..Default::default() })
     }

@@ -6,24 +6,24 @@ use denobridge_pulumi::proto::pulumirpc::LogSeverity;
 use denobridge_pulumi::proto::pulumirpc::diff_response::DiffChanges;
 use serde_json::json;
 
-use crate::sdk_engine::Stored;
+use crate::sdk_engine::StoredResource;
 use crate::sdk_provider::SdkProvider;
 use crate::support::UNKNOWN;
 
 #[tokio::test]
 async fn deletes_first_only_for_unchanged_name() {
     let sdk = SdkProvider::default();
-    let stored = sdk.deployed("t", json!({"name": "t-0123abc", "zone": "west"})).await;
+    let stored = sdk.deploy("t", json!({"name": "t-0123abc", "zone": "west"})).await;
     for (inputs, expected) in [
         (json!({"zone": "east"}), false),
         (json!({"zone": "east", "name": "t-0123abc"}), true),
         (json!({"zone": "east", "name": "other"}), false),
         (json!({"zone": "east", "name": UNKNOWN}), false),
     ] {
-        let mut run = sdk.run().await;
+        let mut run = sdk.start_run().await;
         assert_eq!(run.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
         if expected {
-            assert_eq!(run.0.logged("has the same `name`").await.severity(), LogSeverity::Info);
+            assert_eq!(run.0.wait_for_log("has the same `name`").await.severity(), LogSeverity::Info);
         }
     }
 }
@@ -32,9 +32,9 @@ async fn deletes_first_only_for_unchanged_name() {
 async fn terraform_order_deletes_first_unless_auto_named() {
     let sdk = SdkProvider::default();
     sdk.server().options.replacement_order = Some(ReplacementOrder::Terraform);
-    let stored = sdk.deployed("t", json!({"name": "t-0123abc", "zone": "west"})).await;
+    let stored = sdk.deploy("t", json!({"name": "t-0123abc", "zone": "west"})).await;
     for (inputs, expected) in [(json!({"zone": "east"}), false), (json!({"zone": "east", "name": "other"}), true)] {
-        assert_eq!(sdk.run().await.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
+        assert_eq!(sdk.start_run().await.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
     }
 }
 
@@ -42,9 +42,9 @@ async fn terraform_order_deletes_first_unless_auto_named() {
 async fn delete_first_hint_requires_old_object() {
     for deleted in [false, true] {
         let sdk = SdkProvider::default();
-        let old = sdk.deployed("t", json!({"name": "a", "zone": "west"})).await;
-        let new = Stored::new("t", json!({"name": "b", "zone": "east"}));
-        let mut run = sdk.run().await;
+        let old = sdk.deploy("t", json!({"name": "a", "zone": "west"})).await;
+        let new = StoredResource::new("t", json!({"name": "b", "zone": "east"}));
+        let mut run = sdk.start_run().await;
         run.register(&old, &new.inputs).await;
         if deleted {
             run.delete(&old).await.unwrap();
@@ -58,8 +58,8 @@ async fn delete_first_hint_requires_old_object() {
 #[tokio::test]
 async fn deletes_dependents_first_only_with_proof() {
     let sdk = SdkProvider::default();
-    let parent = sdk.deployed("parent", json!({"name": "app", "zone": "west"})).await;
-    let mut run = sdk.run().await;
+    let parent = sdk.deploy("parent", json!({"name": "app", "zone": "west"})).await;
+    let mut run = sdk.start_run().await;
     run.register(&parent, &json!({"name": "app", "zone": "east"})).await;
     for (name, zone, deleted) in [
         ("child", "id-1", true),
@@ -70,28 +70,28 @@ async fn deletes_dependents_first_only_with_proof() {
         ("named-after-child", "child", false),
         ("hashed", "9f86d0", false),
     ] {
-        let dependent = sdk.deployed(name, json!({"name": name, "zone": zone})).await;
+        let dependent = sdk.deploy(name, json!({"name": name, "zone": zone})).await;
         assert_eq!(run.probe_deletes(&dependent).await, deleted, "{name}");
         if !deleted {
-            let warning = run.0.logged(&format!("{name:?} may be lost")).await;
+            let warning = run.0.wait_for_log(&format!("{name:?} may be lost")).await;
             assert!(warning.message.contains("when \"parent\" is deleted"), "{warning:?}");
             assert_eq!((warning.severity(), &warning.urn), (LogSeverity::Warning, &dependent.urn));
         }
     }
 
     // The forecast does not apply to the next replacement.
-    let later = sdk.deployed("later", json!({"name": "later", "zone": "west"})).await;
-    run.check(&Stored::new("next", json!({})), &json!({})).await;
+    let later = sdk.deploy("later", json!({"name": "later", "zone": "west"})).await;
+    run.check(&StoredResource::new("next", json!({})), &json!({})).await;
     assert!(!run.probe_deletes(&later).await);
 }
 
 #[tokio::test]
 async fn forecast_expires_at_first_replacement_step() {
     let sdk = SdkProvider::default();
-    let parent = sdk.deployed("parent", json!({"name": "a", "zone": "west"})).await;
-    let unrelated = sdk.deployed("unrelated", json!({"name": "unrelated", "zone": "west"})).await;
-    let new = Stored::new("parent", json!({"name": "b", "zone": "east"}));
-    let mut run = sdk.run().await;
+    let parent = sdk.deploy("parent", json!({"name": "a", "zone": "west"})).await;
+    let unrelated = sdk.deploy("unrelated", json!({"name": "unrelated", "zone": "west"})).await;
+    let new = StoredResource::new("parent", json!({"name": "b", "zone": "east"}));
+    let mut run = sdk.start_run().await;
     run.register(&parent, &new.inputs).await;
     run.create(&new, 0.0).await.unwrap();
     assert!(!run.probe_deletes(&unrelated).await);
@@ -101,8 +101,8 @@ async fn forecast_expires_at_first_replacement_step() {
 async fn probe_after_registration_is_not_change() {
     // With PULUMI_PARALLEL_DIFF, the engine probes dependents whose own Diff is still running.
     let sdk = SdkProvider::default();
-    let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.run().await;
+    let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
+    let mut run = sdk.start_run().await;
     run.check(&child, &child.inputs).await;
     assert!(!run.probe_deletes(&child).await);
 }
@@ -110,33 +110,33 @@ async fn probe_after_registration_is_not_change() {
 #[tokio::test]
 async fn explicit_order_causes_no_warning() {
     let sdk = SdkProvider::default();
-    let parent = sdk.deployed("parent", json!({"name": "a", "zone": "west"})).await;
-    let child = sdk.deployed("child", json!({"name": "child", "zone": "a-logs"})).await;
-    let mut run = sdk.run().await;
+    let parent = sdk.deploy("parent", json!({"name": "a", "zone": "west"})).await;
+    let child = sdk.deploy("child", json!({"name": "child", "zone": "a-logs"})).await;
+    let mut run = sdk.start_run().await;
     assert!(!run.register(&parent, &json!({"name": "b", "zone": "east"})).await.delete_before_replace);
     assert!(!run.probe_deletes(&child).await);
-    run.0.logged("\"child\" may be lost").await;
+    run.0.wait_for_log("\"child\" may be lost").await;
     assert!(run.0.log.lock().unwrap().iter().all(|line| line.severity() != LogSeverity::Warning));
 }
 
 #[tokio::test]
 async fn recreates_lost_dependent_under_alias() {
     let sdk = SdkProvider::default();
-    let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.run().await;
+    let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
+    let mut run = sdk.start_run().await;
     assert!(!run.probe_deletes(&child).await);
     sdk.server().objects.clear();
-    assert_eq!(run.register(&child.renamed("other"), &child.inputs).await.replaces, ["id"]);
+    assert_eq!(run.register(&child.with_alias("other"), &child.inputs).await.replaces, ["id"]);
 }
 
 #[tokio::test]
 async fn finds_unprobed_lost_dependent_by_name() {
     let sdk = SdkProvider::default();
-    let parent = sdk.deployed("parent", json!({"name": "app", "zone": "west"})).await;
-    let child = sdk.deployed("child", json!({"name": "child", "owner": "app"})).await;
-    let lookalike = sdk.deployed("lookalike", json!({"name": "lookalike", "owner": "app", "zone": "north"})).await;
+    let parent = sdk.deploy("parent", json!({"name": "app", "zone": "west"})).await;
+    let child = sdk.deploy("child", json!({"name": "child", "owner": "app"})).await;
+    let lookalike = sdk.deploy("lookalike", json!({"name": "lookalike", "owner": "app", "zone": "north"})).await;
     sdk.set("lookalike", "zone", Value::string("drifted"));
-    let mut run = sdk.run().await;
+    let mut run = sdk.start_run().await;
     run.register(&parent, &json!({"name": "app", "zone": "east"})).await;
     sdk.server().side_effect = Some(|objects| drop(objects.remove("child")));
     run.delete(&parent).await.unwrap();
@@ -147,13 +147,13 @@ async fn finds_unprobed_lost_dependent_by_name() {
 #[tokio::test]
 async fn rechecks_unreadable_dependent_without_blocking() {
     let sdk = SdkProvider::default();
-    let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.run().await;
+    let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
+    let mut run = sdk.start_run().await;
     assert!(!run.probe_deletes(&child).await);
     sdk.server().objects.clear();
     sdk.server().unreadable = true;
     assert_eq!(run.register(&child, &child.inputs).await.changes(), DiffChanges::DiffNone);
-    run.0.logged("could not check whether \"child\"").await;
+    run.0.wait_for_log("could not check whether \"child\"").await;
     sdk.server().unreadable = false;
     assert_eq!(run.register(&child, &child.inputs).await.replaces, ["id"]);
 }
@@ -161,8 +161,8 @@ async fn rechecks_unreadable_dependent_without_blocking() {
 #[tokio::test]
 async fn explicit_default_skips_refresh() {
     let sdk = SdkProvider::default();
-    let stored = sdk.deployed("t", json!({"name": "a"})).await;
+    let stored = sdk.deploy("t", json!({"name": "a"})).await;
     sdk.server().unreadable = true;
-    let diff = sdk.run().await.register(&stored, &json!({"name": "a", "inherit": true})).await;
+    let diff = sdk.start_run().await.register(&stored, &json!({"name": "a", "inherit": true})).await;
     assert_eq!(diff.changes(), DiffChanges::DiffNone);
 }

@@ -9,7 +9,7 @@ use denobridge_pulumi::proto::pulumirpc::{
 use serde_json::json;
 use tonic::Code;
 
-use crate::support::{TestServer, UNKNOWN, detail, json_of, object, secret};
+use crate::support::{TestServer, UNKNOWN, error_detail, object, secret, struct_to_json};
 
 const PROVIDER: &str = "urn:pulumi:dev::project::pulumi:providers:demo::default";
 
@@ -57,7 +57,7 @@ async fn check(server: &mut TestServer, news: serde_json::Value) -> (serde_json:
     let request = CheckRequest { urn: PROVIDER.to_owned(), news: Some(object(news)), ..CheckRequest::default() };
     let answer = server.client.check_config(request).await.expect("checks").into_inner();
     let failures = answer.failures.into_iter().map(|failure| (failure.property, failure.reason)).collect();
-    (json_of(&answer.inputs.expect("inputs")), failures)
+    (struct_to_json(&answer.inputs.expect("inputs")), failures)
 }
 
 #[tokio::test]
@@ -112,6 +112,6 @@ async fn missing_keys_use_structured_error() {
         ..ConfigureRequest::default()
     };
     let failure = server.client.configure(request).await.expect_err("refuses");
-    let missing: ConfigureErrorMissingKeys = detail(&failure);
+    let missing: ConfigureErrorMissingKeys = error_detail(&failure);
     assert_eq!(missing.missing_keys[0].name, "demo:endpoint");
 }

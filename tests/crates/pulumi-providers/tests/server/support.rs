@@ -19,9 +19,9 @@ use tonic::transport::Channel;
 use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status};
 
-use denobridge_pulumi_providers::demo::{Demo, Source, TOKEN};
+use denobridge_pulumi_providers::demo::{Demo, DemoSource, TOKEN};
 
-pub const HANG_GUARD: Duration = Duration::from_secs(30);
+pub const HANG_TIMEOUT: Duration = Duration::from_secs(30);
 pub const STOP_GRACE: Duration = Duration::from_millis(500);
 pub const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
 pub const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
@@ -47,18 +47,18 @@ impl TestServer {
 
     pub async fn open_with(demo: Demo, reencoded: bool) -> Self {
         let demo = Arc::new(demo);
-        Self { demo: Arc::clone(&demo), ..Self::serve(Arc::new(Source { demo, reencoded })).await }
+        Self { demo: Arc::clone(&demo), ..Self::serve(Arc::new(DemoSource { demo, reencoded })).await }
     }
 
     /// Serves something else than the demo.
     pub async fn serve(source: Arc<dyn PackageSource>) -> Self {
         let log = Arc::default();
-        let engine_address = engine(Arc::clone(&log)).await;
+        let engine_address = start_engine(Arc::clone(&log)).await;
         Self::serve_engine(source, engine_address, log).await
     }
 
     /// Starts another plugin for the same engine.
-    pub async fn serve_beside(&self, source: Arc<dyn PackageSource>) -> Self {
+    pub async fn serve_peer(&self, source: Arc<dyn PackageSource>) -> Self {
         Self::serve_engine(source, self.engine_address.clone(), Arc::clone(&self.log)).await
     }
 
@@ -118,9 +118,9 @@ impl TestServer {
     }
 
     /// Waits for a log line that contains a text.
-    pub async fn logged(&self, part: &str) -> LogRequest {
+    pub async fn wait_for_log(&self, part: &str) -> LogRequest {
         let started = std::time::Instant::now();
-        while started.elapsed() < HANG_GUARD {
+        while started.elapsed() < HANG_TIMEOUT {
             if let Some(line) = self.log.lock().expect("lock").iter().find(|line| line.message.contains(part)) {
                 return line.clone();
             }
@@ -145,10 +145,10 @@ pub fn start(source: Arc<dyn PackageSource>, engine_address: Option<String>) -> 
 }
 
 /// Waits for the provider's first apply, which records a password before it blocks.
-pub async fn apply_started(demo: &Demo) {
+pub async fn wait_for_apply_start(demo: &Demo) {
     let started = std::time::Instant::now();
     while demo.passwords.lock().expect("lock").is_empty() {
-        assert!(started.elapsed() < HANG_GUARD, "no apply started");
+        assert!(started.elapsed() < HANG_TIMEOUT, "no apply started");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
@@ -162,10 +162,10 @@ pub fn urn(name: &str) -> String {
     format!("urn:pulumi:dev::project::{TOKEN}::{name}")
 }
 
-struct Listener(Arc<Mutex<Vec<LogRequest>>>);
+struct MockEngine(Arc<Mutex<Vec<LogRequest>>>);
 
 #[tonic::async_trait]
-impl Engine for Listener {
+impl Engine for MockEngine {
     async fn log(&self, request: Request<LogRequest>) -> Result<Response<()>, Status> {
         self.0.lock().expect("lock").push(request.into_inner());
         Ok(Response::new(()))
@@ -197,10 +197,10 @@ impl Engine for Listener {
     }
 }
 
-async fn engine(log: Arc<Mutex<Vec<LogRequest>>>) -> String {
+async fn start_engine(log: Arc<Mutex<Vec<LogRequest>>>) -> String {
     let incoming = TcpIncoming::bind("127.0.0.1:0".parse().expect("address")).expect("binds");
     let address = incoming.local_addr().expect("address").to_string();
-    tokio::spawn(tonic::transport::Server::builder().serve_with_incoming(EngineServer::new(Listener(log)), incoming));
+    tokio::spawn(tonic::transport::Server::builder().serve_with_incoming(EngineServer::new(MockEngine(log)), incoming));
     address
 }
 
@@ -226,23 +226,23 @@ fn value(json: Json) -> Value {
     Value { kind: Some(kind) }
 }
 
-pub fn json_of(message: &Struct) -> Json {
-    json_of_fields(&message.fields)
+pub fn struct_to_json(message: &Struct) -> Json {
+    fields_to_json(&message.fields)
 }
 
-fn json_of_fields(fields: &BTreeMap<String, Value>) -> Json {
-    Json::Object(fields.iter().map(|(name, value)| (name.clone(), json_of_value(value))).collect())
+fn fields_to_json(fields: &BTreeMap<String, Value>) -> Json {
+    Json::Object(fields.iter().map(|(name, value)| (name.clone(), value_to_json(value))).collect())
 }
 
-fn json_of_value(value: &Value) -> Json {
+fn value_to_json(value: &Value) -> Json {
     match value.kind.as_ref().expect("kind") {
         Kind::NullValue(_) => Json::Null,
         Kind::BoolValue(value) => json!(value),
         Kind::NumberValue(value) if value.fract() == 0.0 && value.abs() < 1e15 => json!(*value as i64),
         Kind::NumberValue(value) => json!(value),
         Kind::StringValue(text) => json!(text),
-        Kind::ListValue(list) => Json::Array(list.values.iter().map(json_of_value).collect()),
-        Kind::StructValue(object) => json_of_fields(&object.fields),
+        Kind::ListValue(list) => Json::Array(list.values.iter().map(value_to_json).collect()),
+        Kind::StructValue(object) => fields_to_json(&object.fields),
     }
 }
 
@@ -251,7 +251,7 @@ pub fn secret(value: Json) -> Json {
 }
 
 /// The structured detail of an error.
-pub fn detail<M: prost::Message + Default>(status: &Status) -> M {
+pub fn error_detail<M: prost::Message + Default>(status: &Status) -> M {
     let decoded = denobridge_pulumi::proto::google::rpc::Status::decode(status.details()).expect("a status");
     assert_eq!(decoded.code, i32::from(status.code()), "Go drops details whose code differs");
     assert_eq!(decoded.message, status.message());
@@ -259,7 +259,7 @@ pub fn detail<M: prost::Message + Default>(status: &Status) -> M {
 }
 
 pub fn without_meta(properties: &Struct) -> Json {
-    let mut json = json_of(properties);
+    let mut json = struct_to_json(properties);
     let entries = json.as_object_mut().expect("object");
     entries.retain(|name, _| !name.starts_with("__"));
     json

@@ -1,13 +1,13 @@
 //! What goes wrong inside the provider is an answer, and the process lives on.
 
 use denobridge_core::cty::{Type, Value};
-use denobridge_raw_client::{Client, Plugin, every_procedure, soon, wire};
+use denobridge_raw_client::{Client, Plugin, call_every_procedure, to_wire, with_timeout};
 use denobridge_terraform::proto::tfplugin6 as pb;
 
-use super::support::{PROGRAM, said, script};
+use super::support::{PROGRAM, call_plan, visible_text};
 
 /// The procedures in which none of the provider's own code runs.
-const WITHOUT_COMPONENTS: [&str; 6] = [
+const FRAMEWORK_ONLY_PROCEDURES: [&str; 6] = [
     "GetMetadata",
     "GetProviderSchema",
     "GetResourceIdentitySchemas",
@@ -17,7 +17,7 @@ const WITHOUT_COMPONENTS: [&str; 6] = [
 ];
 
 /// Whether it is the second call of a procedure, which says in words what it is about.
-fn called_again(name: &str) -> bool {
+fn is_repeat_call(name: &str) -> bool {
     name.contains(' ')
 }
 
@@ -28,13 +28,13 @@ async fn procedure_panics_return_errors() {
     // The schema's fuse goes first: every other procedure needs the schema.
     let schema = plugin.provider().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
     assert_eq!(schema.into_inner().diagnostics[0].summary, "The provider panicked");
-    let answers = every_procedure(&plugin, &script("x")).await;
+    let answers = call_every_procedure(&plugin, &call_plan("x")).await;
     for (name, answer) in &answers {
         let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
         let of_the_schema = ["GetProviderSchema", "GetResourceIdentitySchemas", "GetFunctions"].contains(name);
-        assert_eq!(answer.failed, !of_the_schema && !called_again(name), "{name}: {answer:#?}");
+        assert_eq!(answer.failed, !of_the_schema && !is_repeat_call(name), "{name}: {answer:#?}");
     }
-    let answers = every_procedure(&plugin, &script("y")).await;
+    let answers = call_every_procedure(&plugin, &call_plan("y")).await;
     let mut failed: Vec<_> = answers.iter().filter(|(_, answer)| answer.as_ref().unwrap().failed).collect();
     // Configured once, however that went.
     failed.retain(|(name, _)| **name != "ConfigureProvider");
@@ -47,7 +47,7 @@ async fn component_panics_return_errors() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut panicked = std::collections::BTreeSet::new();
     for word in ["panic", "panic in validation", "panic in planning", "later panic"] {
-        let answers = every_procedure(&plugin, &script(word)).await;
+        let answers = call_every_procedure(&plugin, &call_plan(word)).await;
         for (name, answer) in &answers {
             let answer = answer.as_ref().unwrap_or_else(|status| panic!("{word}: {name}: {status}"));
             if answer.failed && answer.said.iter().any(|said| said.contains("The provider panicked: deliberate")) {
@@ -55,18 +55,20 @@ async fn component_panics_return_errors() {
             }
         }
     }
-    panicked.extend(objects_that_panic(&mut plugin.provider().await).await);
-    let mut expected: Vec<&str> = every_procedure(&plugin, &script("x")).await.into_keys().collect();
-    expected.retain(|name| !WITHOUT_COMPONENTS.contains(name) && !called_again(name));
-    panicked.retain(|name| !called_again(name));
+    panicked.extend(call_with_panicking_object(&mut plugin.provider().await).await);
+    let mut expected: Vec<&str> = call_every_procedure(&plugin, &call_plan("x")).await.into_keys().collect();
+    expected.retain(|name| !FRAMEWORK_ONLY_PROCEDURES.contains(name) && !is_repeat_call(name));
+    panicked.retain(|name| !is_repeat_call(name));
     // Configured once; a panic in it has its own test.
     expected.retain(|name| *name != "ConfigureProvider");
     assert_eq!(panicked.into_iter().collect::<Vec<_>>(), expected);
-    assert!(said(&every_procedure(&plugin, &script("x")).await).contains("Provider already configured"));
+    assert!(
+        visible_text(&call_every_procedure(&plugin, &call_plan("x")).await).contains("Provider already configured")
+    );
 }
 
 /// The procedures about objects that exist already, about one that makes the component panic.
-async fn objects_that_panic(provider: &mut Client) -> Vec<&'static str> {
+async fn call_with_panicking_object(provider: &mut Client) -> Vec<&'static str> {
     let object = |does: &str| {
         let null = || Value::null(Type::String);
         let does = Value::string(does);
@@ -85,10 +87,10 @@ async fn objects_that_panic(provider: &mut Client) -> Vec<&'static str> {
             }
         };
     }
-    panics!("ReadResource", read_resource { type_name: type_name(), current_state: wire(&object("panic")) });
+    panics!("ReadResource", read_resource { type_name: type_name(), current_state: to_wire(&object("panic")) });
     panics!(
         "GenerateResourceConfig",
-        generate_resource_config { type_name: type_name(), state: wire(&object("panic")) }
+        generate_resource_config { type_name: type_name(), state: to_wire(&object("panic")) }
     );
     panics!(
         "UpgradeResourceState",
@@ -105,9 +107,9 @@ async fn objects_that_panic(provider: &mut Client) -> Vec<&'static str> {
 #[tokio::test]
 async fn configure_panic_returns_error() {
     let plugin = Plugin::start(PROGRAM).await;
-    let mut script = script("x");
+    let mut script = call_plan("x");
     script.provider["does"] = "panic".into();
-    let answers = every_procedure(&plugin, &script).await;
+    let answers = call_every_procedure(&plugin, &script).await;
     let configured = answers["ConfigureProvider"].as_ref().unwrap();
     assert!(configured.said[0].contains("The provider panicked: deliberate"), "{configured:?}");
     assert!(!answers["ReadDataSource"].as_ref().unwrap().failed);
@@ -126,23 +128,24 @@ async fn stopped_apply_returns_partial_state() {
         [("does", text("slow")), ("secret", null()), ("id", unknown()), ("key", unknown()), ("password", null())];
     let request = pb::apply_resource_change::Request {
         type_name: "kinds_thing".to_owned(),
-        config: wire(&Value::object(config)),
-        planned_state: wire(&Value::object(planned)),
+        config: to_wire(&Value::object(config)),
+        planned_state: to_wire(&Value::object(planned)),
         ..Default::default()
     };
     let mut applying = provider.clone();
     let applying = tokio::spawn(async move { applying.apply_resource_change(request).await });
     // The plugin says on standard error when the apply has got to where it waits.
     let mut plugin = plugin;
-    soon("the apply to wait", plugin.stderr_line_with("waiting to be stopped")).await;
+    with_timeout("the apply to wait", plugin.wait_for_stderr_line("waiting to be stopped")).await;
     assert!(!applying.is_finished());
-    let stopped = soon("Stop", provider.stop_provider(pb::stop_provider::Request {})).await.unwrap().into_inner();
+    let stopped =
+        with_timeout("Stop", provider.stop_provider(pb::stop_provider::Request {})).await.unwrap().into_inner();
     assert_eq!(stopped.error, "");
-    let applied = soon("the apply", applying).await.unwrap().unwrap().into_inner();
+    let applied = with_timeout("the apply", applying).await.unwrap().unwrap().into_inner();
     assert_eq!(applied.diagnostics[0].summary, "stopped");
     let ty = Type::object(["does", "secret", "id", "key", "password"].map(|name| (name, Type::String)));
-    let state = denobridge_raw_client::value(applied.new_state, &ty);
+    let state = denobridge_raw_client::from_wire(applied.new_state, &ty);
     assert_eq!(state.attribute("id"), Some(&text("1")), "what was made is kept");
-    let answers = every_procedure(&plugin, &script("x")).await;
+    let answers = call_every_procedure(&plugin, &call_plan("x")).await;
     assert!(!answers["ApplyResourceChange"].as_ref().unwrap().failed, "the server keeps serving");
 }

@@ -5,7 +5,7 @@
 
 mod faults;
 mod procedures;
+mod proxy;
 mod secrets;
 mod support;
-mod tap;
 mod tiny;

@@ -1,18 +1,18 @@
 //! F4: every procedure is there and does its work.
 
-use denobridge_raw_client::{Plugin, Script, every_procedure};
+use denobridge_raw_client::{CallPlan, Plugin, call_every_procedure};
 
-use super::support::{PROGRAM, said, script};
+use super::support::{PROGRAM, call_plan, visible_text};
 
 /// How many procedures protocol 6.11 has; three of them are called twice.
-const CALLS: usize = 36 + 3;
+const CALL_COUNT: usize = 36 + 3;
 
 /// F4, F19, F20, F21: streams, actions, list resources and state stores included.
 #[tokio::test]
 async fn every_procedure_succeeds() {
     let plugin = Plugin::start(PROGRAM).await;
-    let answers = every_procedure(&plugin, &script("x")).await;
-    assert_eq!(answers.len(), CALLS, "{:?}", answers.keys());
+    let answers = call_every_procedure(&plugin, &call_plan("x")).await;
+    assert_eq!(answers.len(), CALL_COUNT, "{:?}", answers.keys());
     for (name, answer) in &answers {
         let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
         assert!(!answer.failed, "{name}: {answer:#?}");
@@ -38,7 +38,8 @@ async fn every_procedure_succeeds() {
 #[tokio::test]
 async fn empty_requests_return_diagnostics() {
     let plugin = Plugin::start(PROGRAM).await;
-    let answers = every_procedure(&plugin, &Script { provider: serde_json::json!({}), ..Script::default() }).await;
+    let answers =
+        call_every_procedure(&plugin, &CallPlan { provider: serde_json::json!({}), ..CallPlan::default() }).await;
     for (name, answer) in &answers {
         let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
         let about_nothing =
@@ -46,7 +47,7 @@ async fn empty_requests_return_diagnostics() {
                 || *name == "GetStates";
         assert_eq!(answer.failed, about_nothing, "{name}: {answer:#?}");
     }
-    let said = said(&answers);
+    let said = visible_text(&answers);
     assert!(
         said.contains("ReadStateBytes: Invalid request: The request does not specify the state store type."),
         "{said}"

@@ -1,15 +1,15 @@
 //! F61: a secret in every sensitive position of every procedure, with every detail logged, is found nowhere that people read.
 
-use denobridge_raw_client::{Plugin, every_procedure};
+use denobridge_raw_client::{Plugin, call_every_procedure};
 
-use super::support::{CANARY, PROGRAM, said, script};
+use super::support::{CANARY, PROGRAM, call_plan, visible_text};
 
 /// Runs a plugin through every procedure and looks at all that it wrote and said.
-async fn nothing_is_seen(words: &[&str]) -> String {
+async fn assert_no_leaks(words: &[&str]) -> String {
     let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", "TRACE")]).await;
     let mut texts = String::new();
     for word in words {
-        texts.push_str(&said(&every_procedure(&plugin, &script(word)).await));
+        texts.push_str(&visible_text(&call_every_procedure(&plugin, &call_plan(word)).await));
     }
     let (stdout, stderr) = plugin.output_to_end().await;
     assert!(stderr.contains("working with"), "the components log at this level: {stderr}");
@@ -22,18 +22,18 @@ async fn nothing_is_seen(words: &[&str]) -> String {
 
 #[tokio::test]
 async fn no_leaks_on_success() {
-    let texts = nothing_is_seen(&["x"]).await;
+    let texts = assert_no_leaks(&["x"]).await;
     assert!(texts.contains("InvokeAction: going on with does=x id= key= secret=(sensitive)"), "{texts}");
 }
 
 #[tokio::test]
 async fn no_leaks_on_failure() {
-    let texts = nothing_is_seen(&["fail", "later fail"]).await;
+    let texts = assert_no_leaks(&["fail", "later fail"]).await;
     assert!(texts.contains("cannot use does=fail id= key= secret=(sensitive)"), "{texts}");
 }
 
 #[tokio::test]
 async fn no_leaks_on_panic() {
-    let texts = nothing_is_seen(&["x", "panic", "panic in validation", "panic in planning", "later panic"]).await;
+    let texts = assert_no_leaks(&["x", "panic", "panic in validation", "panic in planning", "later panic"]).await;
     assert!(texts.contains("deliberate, with does=panic"), "{texts}");
 }

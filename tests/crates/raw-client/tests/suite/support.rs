@@ -1,7 +1,7 @@
 //! The provider under test, and what to ask it.
 
 use denobridge_core::cty::Value;
-use denobridge_raw_client::{Answers, Script};
+use denobridge_raw_client::{CallPlan, CallResults};
 use serde_json::json;
 
 /// The provider under test.
@@ -11,11 +11,11 @@ pub const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-kinds");
 pub const CANARY: &str = "c4nary";
 
 /// Every component asked to do `word`, with a secret wherever one can be.
-pub fn script(word: &str) -> Script {
+pub fn call_plan(word: &str) -> CallPlan {
     let config = |secret: &str| json!({ "does": word, "secret": format!("{CANARY}-{secret}") });
     let mut resource = config("resource");
     resource["password"] = json!(format!("{CANARY}-password"));
-    Script {
+    CallPlan {
         provider: json!({ "does": if word == "x" { "x" } else { "" }, "token": format!("{CANARY}-token") }),
         resource: Some(("kinds_thing", resource)),
         import_id: if word.starts_with("panic") { "panic" } else { "7" },
@@ -30,7 +30,7 @@ pub fn script(word: &str) -> Script {
 }
 
 /// All that a person reads of the answers.
-pub fn said(answers: &Answers) -> String {
+pub fn visible_text(answers: &CallResults) -> String {
     let lines = answers.iter().flat_map(|(name, answer)| {
         let said = answer.as_ref().map_or_else(|status| vec![status.to_string()], |answer| answer.said.clone());
         said.into_iter().map(move |said| format!("{name}: {said}\n"))

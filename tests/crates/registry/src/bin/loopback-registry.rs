@@ -27,13 +27,13 @@ async fn main() -> io::Result<()> {
         registry.publish(&package.executable_from(executable), &[&key]);
     }
     fs::write(folder.join("ca.pem"), authority.certificate())?;
-    put(&folder.join("host"), &registry.host())?;
+    write_atomic(&folder.join("host"), &registry.host())?;
     tokio::task::spawn_blocking(|| io::copy(&mut io::stdin(), &mut io::sink())).await??;
     Ok(())
 }
 
 /// Write atomically.
-fn put(path: &Path, text: &str) -> io::Result<()> {
+fn write_atomic(path: &Path, text: &str) -> io::Result<()> {
     let aside = path.with_extension("new");
     fs::write(&aside, text)?;
     fs::rename(aside, path)

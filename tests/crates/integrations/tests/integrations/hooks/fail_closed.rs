@@ -4,11 +4,11 @@ use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::Values;
 use serde_json::{Value as Json, json};
 
-use super::bed::{Bed, hard, made, new, told};
-use crate::support::Fake;
+use super::fixture::{Fixture, existing_state, format_diagnostics, hard_fake, new};
+use crate::support::FakeIntegration;
 
 /// The behaviour of an integration that subscribes to `hooks` and does not implement `pre-apply`.
-fn subscribing(hooks: &[&str], filter: &Json) -> Json {
+fn subscription_behavior(hooks: &[&str], filter: &Json) -> Json {
     json!({
         "initialize": {"result": {"name": "fake", "version": "1", "subscribed_hooks": hooks, "filter": filter}},
         "pre_apply_resource": {"error": {"code": -32601, "message": "not implemented"}},
@@ -25,11 +25,14 @@ async fn unusable_hard_integration_denies_configure() {
         (&["pre-plan"], json!({"types": ["random_*"]}), None, "filter matches nothing"),
         (&["pre-apply"], json!({"actions": []}), None, "filter matches nothing"),
     ] {
-        let mut fake = hard(subscribing(subscribed, &filter));
+        let mut fake = hard_fake(subscription_behavior(subscribed, &filter));
         fake.integration.hooks = configured.map(|hook| [hook].into());
-        let bed = Bed::new(&[&fake]);
+        let bed = Fixture::new(&[&fake]);
         let diagnostics = bed.configure(false).await;
-        assert!(diagnostics.has_errors() && told(&diagnostics)[0].contains(cause), "{cause}: {diagnostics:?}");
+        assert!(
+            diagnostics.has_errors() && format_diagnostics(&diagnostics)[0].contains(cause),
+            "{cause}: {diagnostics:?}"
+        );
         assert!(bed.apply(None, Some(new("a"))).await.diagnostics.has_errors());
         assert!(bed.store.asked.lock().unwrap().is_empty());
         bed.finish().await;
@@ -38,8 +41,8 @@ async fn unusable_hard_integration_denies_configure() {
 
 #[tokio::test]
 async fn hard_integration_keeps_last_hook() {
-    let fake = hard(subscribing(&["pre-apply"], &Json::Null));
-    let bed = Bed::new(&[&fake]);
+    let fake = hard_fake(subscription_behavior(&["pre-apply"], &Json::Null));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     for name in ["a", "b"] {
         assert!(bed.apply(None, Some(new(name))).await.diagnostics.has_errors());
@@ -50,22 +53,22 @@ async fn hard_integration_keeps_last_hook() {
 
 #[tokio::test]
 async fn misspelled_soft_hook_warns() {
-    let fake = Fake::new(subscribing(&["preApply"], &Json::Null));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(subscription_behavior(&["preApply"], &Json::Null));
+    let bed = Fixture::new(&[&fake]);
     let diagnostics = bed.configure(false).await;
-    assert!(!diagnostics.has_errors() && told(&diagnostics)[0].contains("`preApply`"), "{diagnostics:?}");
+    assert!(!diagnostics.has_errors() && format_diagnostics(&diagnostics)[0].contains("`preApply`"), "{diagnostics:?}");
     bed.finish().await;
 }
 
 #[tokio::test]
 async fn report_omits_values_hidden_from_integrations() {
     for (values, attributes) in [(Values::None, None), (Values::Redacted, Some(vec!["place".to_owned()]))] {
-        let mut fake = Fake::new(json!({}));
+        let mut fake = FakeIntegration::new(json!({}));
         (fake.integration.values, fake.integration.attributes) = (values, attributes);
-        let bed = Bed::new(&[&fake]);
+        let bed = Fixture::new(&[&fake]);
         bed.configure(false).await;
         bed.plan(None, Some(new("private-name"))).await;
-        bed.read(made("private-name")).await;
+        bed.read(existing_state("private-name")).await;
         bed.finish().await;
         let report = Json::from(bed.report()).to_string();
         assert!(!report.contains("private-name") && !report.contains("id-1"), "{report}");

@@ -9,7 +9,7 @@ use denobridge_core::{Call, CallError, Provider};
 use denobridge_integrations::Integrated;
 use serde_json::json;
 
-use super::bed::{Bed, Store, hard, new, schema};
+use super::fixture::{Fixture, StubProvider, hard_fake, new, schema};
 
 #[derive(Clone)]
 struct Decoder {
@@ -24,10 +24,10 @@ impl SchemaDecoder for Decoder {
     }
 }
 
-struct LazyStore(Arc<Store>, Decoder);
+struct LazyProvider(Arc<StubProvider>, Decoder);
 
 #[async_trait]
-impl Layer for LazyStore {
+impl Layer for LazyProvider {
     fn inner(&self) -> &dyn Provider {
         &*self.0
     }
@@ -41,9 +41,9 @@ impl Layer for LazyStore {
 #[tokio::test]
 async fn decodes_only_planned_type_and_fails_closed() {
     for result in [Ok(schema().resources["store_thing"].clone()), Err(CatalogError::Invalid("invalid".to_owned()))] {
-        let (fake, decoder) = (hard(json!({})), Decoder { result, decoded: Arc::default() });
-        let mut bed = Bed::new(&[&fake]);
-        let lazy = Layered(LazyStore(Arc::clone(&bed.store), decoder.clone()));
+        let (fake, decoder) = (hard_fake(json!({})), Decoder { result, decoded: Arc::default() });
+        let mut bed = Fixture::new(&[&fake]);
+        let lazy = Layered(LazyProvider(Arc::clone(&bed.store), decoder.clone()));
         bed.provider = Layered(Integrated::new(Arc::new(lazy), Arc::clone(&bed.hooks)));
 
         assert!(bed.provider.schema_catalog(&Call::new()).await.unwrap().capabilities().plan_destroy);

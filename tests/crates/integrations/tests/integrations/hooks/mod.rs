@@ -1,10 +1,10 @@
 //! Tests hook events and their effects with real integration processes.
 
-mod bed;
 mod fail_closed;
+mod fixture;
 mod lazy_schema;
 mod secrets;
-mod wrapper;
+mod supervisor;
 
 use std::sync::Arc;
 
@@ -15,28 +15,31 @@ use denobridge_core::{Call, Diagnostics, DynamicValue, Provider};
 use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::{FailMode, Program, Values};
 use denobridge_integrations::protocol::HostKind;
-use denobridge_integrations::run::RunFolder;
+use denobridge_integrations::run_state::RunFolder;
 use serde_json::{Value as Json, json};
 
-use crate::support::Fake;
-use bed::{Bed, Store, asked, called, hard, made, new, pulumi_call, pulumi_call_of, release, told, ty};
+use crate::support::FakeIntegration;
+use fixture::{
+    Fixture, StubProvider, existing_state, format_diagnostics, hard_fake, named_pulumi_call, new, pulumi_call,
+    received_hooks, release, resource_type, wait_for_call,
+};
 
 #[tokio::test]
 async fn procedures_trigger_pre_and_post_events() {
-    let fake = Fake::new(json!({}));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(json!({}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
-    bed.read(made("a")).await;
+    bed.read(existing_state("a")).await;
     bed.plan(None, Some(new("a"))).await;
-    bed.plan(Some(made("a")), Some(made("a"))).await;
-    bed.plan(Some(made("a")), Some(made("a").with_attribute("place", Value::string("roof")))).await;
-    bed.plan(Some(made("a")), Some(made("b"))).await;
+    bed.plan(Some(existing_state("a")), Some(existing_state("a"))).await;
+    bed.plan(Some(existing_state("a")), Some(existing_state("a").with_attribute("place", Value::string("roof")))).await;
+    bed.plan(Some(existing_state("a")), Some(existing_state("b"))).await;
     // The second half of the replacement, which Terraform asks for with the same configuration.
-    bed.plan(None, Some(made("b"))).await;
-    bed.plan(Some(made("a")), None).await;
+    bed.plan(None, Some(existing_state("b"))).await;
+    bed.plan(Some(existing_state("a")), None).await;
     bed.finish().await;
     assert_eq!(
-        asked(&fake),
+        received_hooks(&fake),
         [
             "init_stage_start",
             "init_stage_complete",
@@ -56,31 +59,31 @@ async fn procedures_trigger_pre_and_post_events() {
             "plan_stage_complete",
         ]
     );
-    let fake = Fake::new(json!({}));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(json!({}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     bed.apply(None, Some(new("a"))).await;
-    bed.apply(Some(made("a")), Some(made("a"))).await;
-    bed.apply(Some(made("a")), None).await;
+    bed.apply(Some(existing_state("a")), Some(existing_state("a"))).await;
+    bed.apply(Some(existing_state("a")), None).await;
     bed.finish().await;
     let expected = ["apply_stage_start", "pre_apply_resource create", "post_apply_resource create"];
-    assert_eq!(asked(&fake)[2..5], expected);
+    assert_eq!(received_hooks(&fake)[2..5], expected);
     let expected = ["update", "delete"]
         .map(|action| [format!("pre_apply_resource {action}"), format!("post_apply_resource {action}")]);
-    assert_eq!(asked(&fake)[5..9], expected.concat());
-    assert_eq!(asked(&fake)[9..], ["apply_stage_complete"]);
+    assert_eq!(received_hooks(&fake)[5..9], expected.concat());
+    assert_eq!(received_hooks(&fake)[9..], ["apply_stage_complete"]);
 }
 
 #[tokio::test]
 async fn reports_drift_except_after_import() {
-    let fake = Fake::new(json!({}));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(json!({}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
-    bed.read(made("a")).await;
+    bed.read(existing_state("a")).await;
     let request =
         ImportResourceStateRequest { type_name: "store_thing".into(), id: "id-7".into(), ..Default::default() };
     let imported = bed.provider.import_resource_state(&Call::new(), request).await.unwrap();
-    let found = imported.imported_resources[0].state.decode(&ty()).unwrap();
+    let found = imported.imported_resources[0].state.decode(&resource_type()).unwrap();
     bed.read(found).await;
     bed.finish().await;
     let after: Vec<Json> =
@@ -91,13 +94,13 @@ async fn reports_drift_except_after_import() {
 
 #[tokio::test]
 async fn stage_completion_includes_counts() {
-    let fake = Fake::new(json!({}));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(json!({}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
     bed.plan(None, Some(new("a"))).await;
     bed.plan(None, Some(new("b"))).await;
-    bed.plan(Some(made("a")), Some(made("b"))).await;
-    bed.plan(Some(made("c")), None).await;
+    bed.plan(Some(existing_state("a")), Some(existing_state("b"))).await;
+    bed.plan(Some(existing_state("c")), None).await;
     bed.finish().await;
     let end = fake.received().into_iter().find(|line| line["method"] == "plan_stage_complete").unwrap();
     let counts = json!({"create": 2, "update": 0, "replace": 1, "delete": 1, "no_op": 0, "read": 0, "failed": 0});
@@ -109,9 +112,9 @@ async fn stage_completion_includes_counts() {
 
 #[tokio::test]
 async fn failure_events_include_redacted_diagnostics() {
-    let fake = Fake::new(json!({}));
-    let store = Store { broken: true, ..Store::default() };
-    let bed = Bed::of(&[&fake], store, Arc::new(tempfile::tempdir().unwrap()));
+    let fake = FakeIntegration::new(json!({}));
+    let store = StubProvider { broken: true, ..StubProvider::default() };
+    let bed = Fixture::in_folder(&[&fake], store, Arc::new(tempfile::tempdir().unwrap()));
     bed.configure(true).await;
     bed.apply(None, Some(new("a"))).await;
     bed.finish().await;
@@ -125,8 +128,8 @@ async fn failure_events_include_redacted_diagnostics() {
 #[tokio::test]
 async fn responses_cannot_change_requests_or_plans() {
     let says = json!({"result": {"status": "warn", "message": "hm", "planned_state": {"name": "x"}}});
-    let fake = Fake::new(json!({"pre_plan_resource": says, "post_plan_resource": says}));
-    let (with, without) = (Bed::new(&[&fake]), Bed::new(&[]));
+    let fake = FakeIntegration::new(json!({"pre_plan_resource": says, "post_plan_resource": says}));
+    let (with, without) = (Fixture::new(&[&fake]), Fixture::new(&[]));
     let mut answer = with.plan(None, Some(new("a"))).await;
     assert_eq!(std::mem::take(&mut answer.diagnostics).len(), 2);
     assert_eq!(answer, without.plan(None, Some(new("a"))).await);
@@ -137,11 +140,11 @@ async fn responses_cannot_change_requests_or_plans() {
 #[tokio::test]
 async fn pre_hook_denial_blocks_operation() {
     let no = json!({"result": {"status": "fail", "message": "no", "messages": ["really\nnot"]}});
-    let fake = hard(json!({"pre_apply_resource": no}));
-    let bed = Bed::new(&[&fake]);
+    let fake = hard_fake(json!({"pre_apply_resource": no}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     let answer = bed.apply(None, Some(new("a"))).await;
-    assert_eq!(told(&answer.diagnostics), ["error [fake] store_thing a: no | really not"]);
+    assert_eq!(format_diagnostics(&answer.diagnostics), ["error [fake] store_thing a: no | really not"]);
     assert_eq!(answer.new_state, DynamicValue::Absent);
     assert_eq!(*bed.store.asked.lock().unwrap(), ["configure"]);
     bed.finish().await;
@@ -150,31 +153,31 @@ async fn pre_hook_denial_blocks_operation() {
 #[tokio::test]
 async fn post_apply_failure_preserves_state() {
     let no = json!({"result": {"status": "fail", "message": "no"}});
-    let fake = hard(json!({"post_apply_resource": no, "post_plan_resource": no}));
-    let bed = Bed::new(&[&fake]);
+    let fake = hard_fake(json!({"post_apply_resource": no, "post_plan_resource": no}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
     let plan = bed.plan(None, Some(new("a"))).await;
-    assert_eq!(told(&plan.diagnostics), ["error [fake] store_thing a: no | "]);
+    assert_eq!(format_diagnostics(&plan.diagnostics), ["error [fake] store_thing a: no | "]);
     let applied = bed.apply(None, Some(new("a"))).await;
-    assert_eq!(told(&applied.diagnostics), ["warning [fake] store_thing a: no | "]);
-    assert_eq!(applied.new_state.decode(&ty()).unwrap().attribute("id").unwrap().as_str(), Some("id-1"));
+    assert_eq!(format_diagnostics(&applied.diagnostics), ["warning [fake] store_thing a: no | "]);
+    assert_eq!(applied.new_state.decode(&resource_type()).unwrap().attribute("id").unwrap().as_str(), Some("id-1"));
     bed.finish().await;
 }
 
 #[tokio::test]
 async fn halt_blocks_later_operations() {
     let fake =
-        hard(json!({"post_apply_resource": {"result": {"status": "pass", "action": "halt", "message": "stop"}}}));
-    let other = Fake::new(json!({}));
-    let bed = Bed::new(&[&fake]);
+        hard_fake(json!({"post_apply_resource": {"result": {"status": "pass", "action": "halt", "message": "stop"}}}));
+    let other = FakeIntegration::new(json!({}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     bed.apply(None, Some(new("a"))).await;
     let halted = bed.apply(None, Some(new("b"))).await;
     let expected = "error [fake] store_thing b: skipped because this integration halted the run | Reason: stop";
-    assert_eq!(told(&halted.diagnostics), [expected]);
+    assert_eq!(format_diagnostics(&halted.diagnostics), [expected]);
     // Another provider of the same run, which has not heard of that integration.
-    let neighbour = Bed::of(&[&other], Store::default(), Arc::clone(&bed.folder));
-    assert_eq!(told(&neighbour.plan(None, Some(new("c"))).await.diagnostics).len(), 1);
+    let neighbour = Fixture::in_folder(&[&other], StubProvider::default(), Arc::clone(&bed.folder));
+    assert_eq!(format_diagnostics(&neighbour.plan(None, Some(new("c"))).await.diagnostics).len(), 1);
     bed.finish().await;
     neighbour.finish().await;
 }
@@ -182,26 +185,31 @@ async fn halt_blocks_later_operations() {
 #[tokio::test]
 async fn soft_integration_cannot_halt() {
     let stop = json!({"result": {"status": "fail", "action": "halt", "message": "stop"}});
-    let fake = Fake::new(json!({"pre_apply_resource": stop, "post_apply_resource": stop}));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(json!({"pre_apply_resource": stop, "post_apply_resource": stop}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     let applied = bed.apply(None, Some(new("a"))).await;
     assert_eq!(
-        told(&applied.diagnostics),
+        format_diagnostics(&applied.diagnostics),
         ["warning [fake] store_thing a: stop | ", "warning [fake] store_thing a: stop (2) | "]
     );
-    assert!(told(&bed.apply(None, Some(new("b"))).await.diagnostics).iter().all(|line| line.starts_with("warning")));
+    assert!(
+        format_diagnostics(&bed.apply(None, Some(new("b"))).await.diagnostics)
+            .iter()
+            .all(|line| line.starts_with("warning"))
+    );
     bed.finish().await;
 }
 
 #[tokio::test]
 async fn warning_summaries_are_unique() {
-    let fake = Fake::new(json!({"post_plan_resource": {"result": {"status": "warn", "message": "expensive"}}}));
-    let bed = Bed::new(&[&fake]);
+    let fake =
+        FakeIntegration::new(json!({"post_plan_resource": {"result": {"status": "warn", "message": "expensive"}}}));
+    let bed = Fixture::new(&[&fake]);
     let mut summaries = std::collections::BTreeSet::new();
     for index in 0..10 {
         for name in ["same".to_owned(), format!("n{index}")] {
-            summaries.extend(told(&bed.plan(None, Some(new(&name))).await.diagnostics));
+            summaries.extend(format_diagnostics(&bed.plan(None, Some(new(&name))).await.diagnostics));
         }
     }
     assert_eq!(summaries.len(), 20, "{summaries:#?}");
@@ -212,22 +220,22 @@ async fn warning_summaries_are_unique() {
 async fn merges_responses_in_declaration_order() {
     let says = |name: &str, delay: u64| {
         let result = json!({"status": "warn", "message": name});
-        let mut fake = Fake::new(json!({"pre_plan_resource": {"delay": delay, "result": result}}));
+        let mut fake = FakeIntegration::new(json!({"pre_plan_resource": {"delay": delay, "result": result}}));
         fake.integration.name = name.into();
         fake
     };
     let fakes = [says("slow", 300), says("slower", 150), says("quick", 0)];
-    let bed = Bed::new(&fakes.each_ref());
+    let bed = Fixture::new(&fakes.each_ref());
     let answer = bed.plan(None, Some(new("a"))).await;
     let expected = ["slow", "slower", "quick"].map(|name| format!("warning [{name}] store_thing a: {name} | "));
-    assert_eq!(told(&answer.diagnostics), expected);
+    assert_eq!(format_diagnostics(&answer.diagnostics), expected);
     bed.finish().await;
 }
 
 #[tokio::test]
 async fn schema_and_validation_start_no_process() {
-    let fake = Fake::new(json!({}));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(json!({}));
+    let bed = Fixture::new(&[&fake]);
     bed.provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
     let request = ValidateResourceConfigRequest { type_name: "store_thing".into(), ..Default::default() };
     bed.provider.validate_resource_config(&Call::new(), request).await.unwrap();
@@ -237,9 +245,9 @@ async fn schema_and_validation_start_no_process() {
 
 #[tokio::test]
 async fn out_of_scope_events_start_no_process() {
-    let mut fake = Fake::new(json!({}));
+    let mut fake = FakeIntegration::new(json!({}));
     fake.integration.providers = vec!["aws".into()];
-    let bed = Bed::new(&[&fake]);
+    let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
     bed.plan(None, Some(new("a"))).await;
     bed.finish().await;
@@ -248,35 +256,35 @@ async fn out_of_scope_events_start_no_process() {
 
 #[tokio::test]
 async fn rejected_plan_blocks_apply() {
-    let fake = hard(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
-    let plan = Bed::new(&[&fake]);
+    let fake = hard_fake(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
+    let plan = Fixture::new(&[&fake]);
     plan.configure(false).await;
     plan.plan(None, Some(new("a"))).await;
     plan.finish().await;
-    let apply = Bed::of(&[&fake], Store::default(), Arc::clone(&plan.folder));
-    let expected = bed::REJECTED_PLAN;
-    assert_eq!(told(&apply.configure(true).await), [expected]);
+    let apply = Fixture::in_folder(&[&fake], StubProvider::default(), Arc::clone(&plan.folder));
+    let expected = fixture::REJECTED_PLAN;
+    assert_eq!(format_diagnostics(&apply.configure(true).await), [expected]);
     assert!(apply.store.asked.lock().unwrap().is_empty());
     apply.finish().await;
 }
 
 #[tokio::test]
 async fn infers_apply_from_first_change() {
-    let fake = hard(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
-    let bed = Bed::new(&[&fake]);
+    let fake = hard_fake(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
     bed.finish().await;
-    let apply = Bed::of(&[&fake], Store::default(), Arc::clone(&bed.folder));
+    let apply = Fixture::in_folder(&[&fake], StubProvider::default(), Arc::clone(&bed.folder));
     apply.configure(false).await;
-    assert!(told(&apply.apply(None, Some(new("a"))).await.diagnostics)[0].contains("over budget"));
+    assert!(format_diagnostics(&apply.apply(None, Some(new("a"))).await.diagnostics)[0].contains("over budget"));
     apply.finish().await;
 }
 
 #[tokio::test]
 async fn data_sources_and_actions_trigger_events() {
     use futures::StreamExt as _;
-    let fake = Fake::new(json!({"post_invoke_action": {"result": {"status": "warn", "message": "late"}}}));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(json!({"post_invoke_action": {"result": {"status": "warn", "message": "late"}}}));
+    let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     let config = DynamicValue::from(new("a"));
     let request =
@@ -287,24 +295,28 @@ async fn data_sources_and_actions_trigger_events() {
     let [InvokeActionEvent::Progress(_), InvokeActionEvent::Completed(diagnostics)] = &events[..] else {
         panic!("{events:?}")
     };
-    assert_eq!(told(diagnostics), ["warning [fake] store_count a: late | "]);
+    assert_eq!(format_diagnostics(diagnostics), ["warning [fake] store_count a: late | "]);
     bed.finish().await;
     let expected = ["pre_read_data_source", "post_read_data_source", "pre_invoke_action", "post_invoke_action"];
-    assert_eq!(asked(&fake)[3..7], expected);
+    assert_eq!(received_hooks(&fake)[3..7], expected);
 }
 
 #[tokio::test]
 async fn report_is_complete_and_redacted() {
     let metadata = json!({"monthly": 12});
     let too_large = json!({"x": "y".repeat(20_000)});
-    let fake = Fake::new(json!({
+    let fake = FakeIntegration::new(json!({
         "pre_plan_resource": {"result": {"status": "pass", "metadata": metadata}},
         "post_plan_resource": {"result": {"status": "warn", "message": "big", "metadata": too_large}},
     }));
-    let bed = Bed::new(&[&fake]);
+    let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
     let answer = bed.plan(None, Some(new("a"))).await;
-    assert_eq!(told(&answer.diagnostics), ["warning [fake] store_thing a: big | "], "the result counts nevertheless");
+    assert_eq!(
+        format_diagnostics(&answer.diagnostics),
+        ["warning [fake] store_thing a: big | "],
+        "the result counts nevertheless"
+    );
     bed.finish().await;
     let report = bed.report();
     let of = |kind: &str, hook: &str| {
@@ -322,12 +334,12 @@ async fn report_is_complete_and_redacted() {
 
 #[tokio::test]
 async fn unavailable_integration_warns_once_or_always_fails() {
-    let mut soft = Fake::new(json!({}));
+    let mut soft = FakeIntegration::new(json!({}));
     soft.integration.program = Program::Command(vec!["./is-not-there".into()]);
-    let mut hard = Fake::new(json!({}));
+    let mut hard = FakeIntegration::new(json!({}));
     (hard.integration.program, hard.integration.fail_mode) = (soft.integration.program.clone(), FailMode::Hard);
-    let bed = Bed::new(&[&soft]);
-    let first = told(&bed.plan(None, Some(new("a"))).await.diagnostics);
+    let bed = Fixture::new(&[&soft]);
+    let first = format_diagnostics(&bed.plan(None, Some(new("a"))).await.diagnostics);
     assert!(
         first.len() == 1 && first[0].starts_with("warning [fake] store_thing a: pre-plan hook failed:"),
         "{first:?}"
@@ -335,9 +347,9 @@ async fn unavailable_integration_warns_once_or_always_fails() {
     assert!(first[0].ends_with("continues because the integration's fail_mode is \"soft\"."), "{first:?}");
     assert_eq!(bed.plan(None, Some(new("b"))).await.diagnostics, Diagnostics::new());
     assert_eq!(*bed.store.asked.lock().unwrap(), ["plan", "plan"]);
-    let bed = Bed::new(&[&hard]);
+    let bed = Fixture::new(&[&hard]);
     for name in ["a", "b"] {
-        let denied = told(&bed.plan(None, Some(new(name))).await.diagnostics);
+        let denied = format_diagnostics(&bed.plan(None, Some(new(name))).await.diagnostics);
         assert!(
             denied[0].starts_with(&format!("error [fake] store_thing {name}: pre-plan hook failed:")),
             "{denied:?}"
@@ -349,13 +361,14 @@ async fn unavailable_integration_warns_once_or_always_fails() {
 #[tokio::test]
 async fn timeout_warns_or_fails_each_call() {
     let silent = json!({"pre_apply_resource": {"silent": true}, "post_apply_resource": {"silent": true}});
-    for (mut fake, word) in [(Fake::new(silent.clone()), "warning"), (Fake::new(silent), "error")] {
-        fake = fake.timeout(300);
+    for (mut fake, word) in [(FakeIntegration::new(silent.clone()), "warning"), (FakeIntegration::new(silent), "error")]
+    {
+        fake = fake.with_timeout(300);
         fake.integration.hooks = Some([Hook::PreApply, Hook::PostApply].into());
         fake.integration.fail_mode = if word == "error" { FailMode::Hard } else { FailMode::Soft };
-        let bed = Bed::new(&[&fake]);
+        let bed = Fixture::new(&[&fake]);
         bed.configure(true).await;
-        let told = told(&bed.apply(None, Some(new("a"))).await.diagnostics);
+        let told = format_diagnostics(&bed.apply(None, Some(new("a"))).await.diagnostics);
         let expected = format!("{word} [fake] store_thing a: pre-apply hook failed: ");
         assert!(told[0].starts_with(&expected) && told[0].contains("0.3s"), "{told:?}");
         assert_eq!(bed.store.asked.lock().unwrap().contains(&"apply"), word == "warning");
@@ -366,13 +379,13 @@ async fn timeout_warns_or_fails_each_call() {
 #[tokio::test]
 async fn repeated_timeouts_report_disabling_once() {
     let silent = json!({"pre_plan_resource": {"silent": true}, "post_plan_resource": {"silent": true}});
-    let mut fake = Fake::new(silent).timeout(300);
+    let mut fake = FakeIntegration::new(silent).with_timeout(300);
     fake.integration.hooks = Some([Hook::PrePlan, Hook::PostPlan].into());
-    let bed = Bed::new(&[&fake]);
+    let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
     let mut said = Vec::new();
     for name in ["a", "b", "c"] {
-        said.extend(told(&bed.plan(None, Some(new(name))).await.diagnostics));
+        said.extend(format_diagnostics(&bed.plan(None, Some(new(name))).await.diagnostics));
     }
     // Before and after the first plan, and before the second.
     let late = |line: &String| line.contains("_plan_resource` timed out after 0.3s");
@@ -384,13 +397,13 @@ async fn repeated_timeouts_report_disabling_once() {
 #[tokio::test]
 async fn calls_integrations_concurrently() {
     let slow = json!({"pre_plan_resource": {"held": true}});
-    let fakes = [Fake::new(slow.clone()), Fake::new(slow.clone()), Fake::new(slow)];
-    let bed = Bed::new(&fakes.each_ref());
+    let fakes = [FakeIntegration::new(slow.clone()), FakeIntegration::new(slow.clone()), FakeIntegration::new(slow)];
+    let bed = Fixture::new(&fakes.each_ref());
     bed.configure(false).await;
     // Sequential calls would never reach the second integration.
     let release_together = async {
         for fake in &fakes {
-            called(fake, "pre_plan_resource").await;
+            wait_for_call(fake, "pre_plan_resource").await;
         }
         fakes.iter().for_each(release);
     };
@@ -401,16 +414,18 @@ async fn calls_integrations_concurrently() {
 
 #[tokio::test]
 async fn replan_events_are_opt_in() {
-    let (quiet, mut eager) = (Fake::new(json!({})), Fake::new(json!({})));
+    let (quiet, mut eager) = (FakeIntegration::new(json!({})), FakeIntegration::new(json!({})));
     eager.integration.replan_events = true;
-    let bed = Bed::new(&[&quiet, &eager]);
+    let bed = Fixture::new(&[&quiet, &eager]);
     bed.configure(true).await;
     bed.plan(None, Some(new("a"))).await;
     bed.apply(None, Some(new("a"))).await;
     bed.finish().await;
     let end = quiet.received().into_iter().find(|line| line["method"] == "apply_stage_complete").unwrap();
     assert_eq!(end["params"]["summary"], "1 created");
-    let plans = |fake: &Fake| asked(fake).into_iter().filter(|event| event.contains("_plan_resource")).count();
+    let plans = |fake: &FakeIntegration| {
+        received_hooks(fake).into_iter().filter(|event| event.contains("_plan_resource")).count()
+    };
     assert_eq!((plans(&quiet), plans(&eager)), (0, 2));
     let event = eager.received().into_iter().find(|line| line["method"] == "pre_plan_resource").unwrap();
     assert_eq!(
@@ -422,15 +437,16 @@ async fn replan_events_are_opt_in() {
 /// Pulumi asks for a diff, for a preview of the change, and plans once more to make it; its updates come after previews.
 #[tokio::test]
 async fn pulumi_change_is_planned_and_applied_once() {
-    let fake = Fake::new(json!({}));
-    let bed = Bed::for_host(&[&fake], Store::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
-    let changed = made("a").with_attribute("place", Value::string("roof"));
+    let fake = FakeIntegration::new(json!({}));
+    let bed =
+        Fixture::for_host(&[&fake], StubProvider::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
+    let changed = existing_state("a").with_attribute("place", Value::string("roof"));
     bed.configure(false).await;
-    bed.pulumi(PulumiMethod::Diff, true, changed.clone()).await;
-    bed.pulumi(PulumiMethod::Update, true, changed.clone()).await;
+    bed.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
+    bed.pulumi_plan(PulumiMethod::Update, true, changed.clone()).await;
     bed.finish().await;
     assert_eq!(
-        asked(&fake)[2..],
+        received_hooks(&fake)[2..],
         ["plan_stage_start", "pre_plan_resource", "post_plan_resource update", "plan_stage_complete"]
     );
     let event = fake.received().into_iter().find(|line| line["method"] == "pre_plan_resource").unwrap();
@@ -438,18 +454,18 @@ async fn pulumi_change_is_planned_and_applied_once() {
     let expected = json!(["store:index:Thing web", "urn", "web", "urn:pulumi:dev::shop::store:index:Thing::web"]);
     assert_eq!(json!([resource["address"], resource["address_source"], resource["name"], resource["urn"]]), expected);
 
-    let update = Fake::new(json!({}));
-    let bed = Bed::for_host(&[&update], Store::default(), Arc::clone(&bed.folder), HostKind::Pulumi);
+    let update = FakeIntegration::new(json!({}));
+    let bed = Fixture::for_host(&[&update], StubProvider::default(), Arc::clone(&bed.folder), HostKind::Pulumi);
     bed.configure(false).await;
-    bed.pulumi(PulumiMethod::Diff, true, changed.clone()).await;
-    bed.pulumi(PulumiMethod::Update, false, changed.clone()).await;
-    bed.apply_in(&pulumi_call(PulumiMethod::Update, false), Some(made("a")), Some(changed)).await;
+    bed.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
+    bed.pulumi_plan(PulumiMethod::Update, false, changed.clone()).await;
+    bed.apply_with_call(&pulumi_call(PulumiMethod::Update, false), Some(existing_state("a")), Some(changed)).await;
     // What was not known in the preview is asked about when it is, once.
-    let cellar = made("a").with_attribute("place", Value::string("cellar"));
-    bed.pulumi(PulumiMethod::Diff, true, cellar.clone()).await;
-    bed.pulumi(PulumiMethod::Diff, true, cellar).await;
+    let cellar = existing_state("a").with_attribute("place", Value::string("cellar"));
+    bed.pulumi_plan(PulumiMethod::Diff, true, cellar.clone()).await;
+    bed.pulumi_plan(PulumiMethod::Diff, true, cellar).await;
     // A program may make what it has not shown in the preview.
-    bed.plan_in(&pulumi_call_of("late", PulumiMethod::Create, false), None, Some(new("b"))).await;
+    bed.plan_with_call(&named_pulumi_call("late", PulumiMethod::Create, false), None, Some(new("b"))).await;
     bed.finish().await;
     let expected = [
         "apply_stage_start",
@@ -461,21 +477,22 @@ async fn pulumi_change_is_planned_and_applied_once() {
         "post_plan_resource create",
         "apply_stage_complete",
     ];
-    assert_eq!(asked(&update)[2..], expected);
+    assert_eq!(received_hooks(&update)[2..], expected);
 }
 
 /// Without a preview the first change ends the plan, and what is planned after it is planned for the first time.
 #[tokio::test]
 async fn pulumi_plans_every_change_without_preview() {
-    let fake = Fake::new(json!({}));
-    let bed = Bed::for_host(&[&fake], Store::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
+    let fake = FakeIntegration::new(json!({}));
+    let bed =
+        Fixture::for_host(&[&fake], StubProvider::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
     bed.configure(false).await;
-    let create = pulumi_call_of("first", PulumiMethod::Create, false);
-    bed.plan_in(&create, None, Some(new("b"))).await;
-    bed.apply_in(&create, None, Some(new("b"))).await;
-    let changed = made("a").with_attribute("place", Value::string("roof"));
-    bed.pulumi(PulumiMethod::Diff, true, changed.clone()).await;
-    bed.pulumi(PulumiMethod::Update, false, changed).await;
+    let create = named_pulumi_call("first", PulumiMethod::Create, false);
+    bed.plan_with_call(&create, None, Some(new("b"))).await;
+    bed.apply_with_call(&create, None, Some(new("b"))).await;
+    let changed = existing_state("a").with_attribute("place", Value::string("roof"));
+    bed.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
+    bed.pulumi_plan(PulumiMethod::Update, false, changed).await;
     bed.finish().await;
     let expected = [
         "plan_stage_start",
@@ -489,17 +506,17 @@ async fn pulumi_plans_every_change_without_preview() {
         "post_plan_resource update",
         "apply_stage_complete",
     ];
-    assert_eq!(asked(&fake)[2..], expected);
+    assert_eq!(received_hooks(&fake)[2..], expected);
 }
 
 /// A host may end a provider's process while it asks about the end of its plan. Only who is hard is waited for.
 #[tokio::test]
 async fn pending_hard_verdict_blocks_apply() {
     let silent = || json!({"plan_stage_complete": {"silent": true}});
-    let never = hard(silent()).timeout(600_000);
-    let (agreed, soft) = (hard(json!({})), Fake::new(silent()).timeout(600_000));
+    let never = hard_fake(silent()).with_timeout(600_000);
+    let (agreed, soft) = (hard_fake(json!({})), FakeIntegration::new(silent()).with_timeout(600_000));
     for (fakes, is_denied) in [(vec![&never], true), (vec![&agreed, &soft], false)] {
-        let bed = Bed::new(&fakes);
+        let bed = Fixture::new(&fakes);
         bed.configure(false).await;
         let run = RunFolder::at(bed.folder.path().join("run"), "run-1").unwrap();
         let is_asked = || fakes[0].methods().contains(&"plan_stage_complete".to_owned());
@@ -521,12 +538,12 @@ async fn pending_hard_verdict_blocks_apply() {
 
 #[tokio::test]
 async fn redacts_responses_of_full_value_integrations() {
-    let mut fake = Fake::new(json!({"pre_plan_resource": {
+    let mut fake = FakeIntegration::new(json!({"pre_plan_resource": {
         "log": {"level": "warn", "message": "saw hunter2-hunter2"},
         "result": {"status": "warn", "message": "it is hunter2-hunter2", "metadata": {"found": "hunter2-hunter2"}},
     }}));
     fake.integration.values = Values::Full;
-    let bed = Bed::new(&[&fake]);
+    let bed = Fixture::new(&[&fake]);
     let request = PlanResourceChangeRequest {
         type_name: "store_thing".into(),
         config: new("a").into(),
@@ -538,18 +555,18 @@ async fn redacts_responses_of_full_value_integrations() {
     let answer = bed.provider.plan_resource_change(&call, request).await.unwrap();
     bed.finish().await;
     assert!(format!("{:?}", fake.received()).contains("hunter2-hunter2"), "it sees full values");
-    assert!(log.has("saw (sensitive)"), "{:?}", log.lines());
-    assert!(told(&answer.diagnostics)[0].contains("it is (sensitive)"));
-    let said = format!("{:?} {:?} {:?}", bed.report(), log.lines(), told(&answer.diagnostics));
+    assert!(log.contains("saw (sensitive)"), "{:?}", log.lines());
+    assert!(format_diagnostics(&answer.diagnostics)[0].contains("it is (sensitive)"));
+    let said = format!("{:?} {:?} {:?}", bed.report(), log.lines(), format_diagnostics(&answer.diagnostics));
     assert!(said.contains("\"found\": String(\"(sensitive)\")") && !said.contains("hunter2"), "{said}");
 }
 
 #[tokio::test]
 async fn hidden_values_also_hide_id() {
-    let mut fake = Fake::new(json!({}));
+    let mut fake = FakeIntegration::new(json!({}));
     fake.integration.values = Values::None;
-    let bed = Bed::new(&[&fake]);
-    bed.read(made("a")).await;
+    let bed = Fixture::new(&[&fake]);
+    bed.read(existing_state("a")).await;
     bed.finish().await;
     let event = fake.received().into_iter().find(|line| line["method"] == "post_refresh_resource").unwrap();
     assert_eq!(event["params"]["resource"]["id"], Json::Null);
@@ -558,9 +575,9 @@ async fn hidden_values_also_hide_id() {
 
 #[tokio::test]
 async fn interrupt_wait_is_bounded_by_grace_period() {
-    let mut fake = hard(json!({"pre_apply_resource": {"silent": true}})).timeout(600_000);
+    let mut fake = hard_fake(json!({"pre_apply_resource": {"silent": true}})).with_timeout(600_000);
     fake.limits.grace = std::time::Duration::from_millis(300);
-    let bed = Bed::new(&[&fake]);
+    let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     let interrupt = async {
         while !fake.methods().contains(&"pre_apply_resource".to_owned()) {
@@ -570,7 +587,7 @@ async fn interrupt_wait_is_bounded_by_grace_period() {
     };
     let (answer, ()) = tokio::join!(bed.apply(None, Some(new("a"))), interrupt);
     let expected = "error store_thing a: skipped because the run was interrupted before all integrations responded | ";
-    assert_eq!(told(&answer.diagnostics), [expected]);
+    assert_eq!(format_diagnostics(&answer.diagnostics), [expected]);
     assert_eq!(*bed.store.asked.lock().unwrap(), ["configure"]);
     bed.finish().await;
     assert_eq!(fake.received().last().unwrap()["params"], json!({"reason": "interrupted"}));

@@ -37,18 +37,18 @@ async fn main() {
         let accepted = listener.accept().await.map(|(stream, _)| stream);
         Some((accepted, listener))
     });
-    let ending = async { while !ended().await {} };
+    let ending = async { while !is_shut_down().await {} };
     Server::builder().serve_with_incoming_shutdown(Echo, incoming, ending).await.unwrap();
     let _ = std::fs::remove_dir_all(folder);
 }
 
 /// Set after the response to `Shutdown`.
-async fn ended() -> bool {
+async fn is_shut_down() -> bool {
     tokio::time::sleep(std::time::Duration::from_millis(10)).await;
-    ENDING.load(std::sync::atomic::Ordering::Relaxed)
+    SHUTDOWN.load(std::sync::atomic::Ordering::Relaxed)
 }
 
-static ENDING: std::sync::atomic::AtomicBool = std::sync::atomic::AtomicBool::new(false);
+static SHUTDOWN: std::sync::atomic::AtomicBool = std::sync::atomic::AtomicBool::new(false);
 
 #[derive(Clone)]
 struct Echo;
@@ -63,11 +63,11 @@ impl Service<http::Request<Body>> for Echo {
     }
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
-        Box::pin(async { Ok(answer(request).await) })
+        Box::pin(async { Ok(respond(request).await) })
     }
 }
 
-async fn answer(request: http::Request<Body>) -> http::Response<Body> {
+async fn respond(request: http::Request<Body>) -> http::Response<Body> {
     let (head, body) = request.into_parts();
     let path = head.uri.path().to_owned();
     let body = body.collect().await.unwrap().to_bytes();
@@ -83,7 +83,7 @@ async fn answer(request: http::Request<Body>) -> http::Response<Body> {
     }
     if path.contains("Shutdown") {
         eprintln!("asked to end");
-        ENDING.store(true, std::sync::atomic::Ordering::Relaxed);
+        SHUTDOWN.store(true, std::sync::atomic::Ordering::Relaxed);
     }
     let mut echoed = format!("{path}\n").into_bytes();
     let mut headers: Vec<_> =
@@ -94,7 +94,7 @@ async fn answer(request: http::Request<Body>) -> http::Response<Body> {
     }
     echoed.extend_from_slice(&body);
     let encoding = head.headers.get("x-answer-in").cloned();
-    let framed = |message: &[u8]| framed(message, encoding.as_ref().map(|encoding| encoding.to_str().unwrap()));
+    let framed = |message: &[u8]| encode_frame(message, encoding.as_ref().map(|encoding| encoding.to_str().unwrap()));
     let mut frames = framed(&unknown_field(&echoed));
     if path.contains("InvokeAction") {
         // A kind of event that does not exist yet, and the end of the action.
@@ -124,7 +124,7 @@ fn unknown_field(bytes: &[u8]) -> Vec<u8> {
     field
 }
 
-fn framed(message: &[u8], encoding: Option<&str>) -> Vec<u8> {
+fn encode_frame(message: &[u8], encoding: Option<&str>) -> Vec<u8> {
     let (flag, message) = match encoding {
         None => (0, message.to_vec()),
         Some("gzip") => {

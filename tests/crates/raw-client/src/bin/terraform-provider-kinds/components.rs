@@ -14,32 +14,32 @@ use denobridge_framework::{ConfigureContext, Context, PrivateData};
 use super::schema;
 
 /// The generated secret.
-const MADE: &str = "c4nary-made";
+const GENERATED_SECRET: &str = "c4nary-made";
 
-pub(super) fn text_of(value: Option<&Value>) -> &str {
+pub(super) fn str_or_empty(value: Option<&Value>) -> &str {
     value.and_then(Value::as_str).unwrap_or_default()
 }
 
-pub(super) fn does(value: &Value) -> &str {
-    text_of(value.attribute("does"))
+pub(super) fn behavior_of(value: &Value) -> &str {
+    str_or_empty(value.attribute("does"))
 }
 
 /// The configuration with computed attributes filled in.
-pub(super) fn done(config: Value) -> Value {
-    config.with_attribute("id", Value::string("1")).with_attribute("key", Value::string(MADE))
+pub(super) fn fill_computed(config: Value) -> Value {
+    config.with_attribute("id", Value::string("1")).with_attribute("key", Value::string(GENERATED_SECRET))
 }
 
 /// Formats the secrets in a value, as a careless provider might in a message.
-fn secrets_of(value: &Value) -> String {
+fn format_secrets(value: &Value) -> String {
     let parts = value.as_entries().into_iter().flatten();
     parts.map(|(name, value)| format!(" {name}={}", value.as_str().unwrap_or_default())).collect()
 }
 
 /// Runs before each operation: logs, then panics or fails if configured to.
-pub(super) fn obey(context: &Context, value: &Value) -> Diagnostics {
-    let secrets = secrets_of(value);
+pub(super) fn run_behavior(context: &Context, value: &Value) -> Diagnostics {
+    let secrets = format_secrets(value);
     context.call().log(LogLevel::Trace, "kinds", &format!("working with{secrets}"));
-    match does(value) {
+    match behavior_of(value) {
         "panic" => panic!("deliberate, with{secrets}"),
         "fail" => Diagnostic::error("", format!("cannot use{secrets}")).into(),
         _ => Diagnostics::new(),
@@ -47,9 +47,9 @@ pub(super) fn obey(context: &Context, value: &Value) -> Diagnostics {
 }
 
 pub(super) async fn configure(context: ConfigureContext) -> Configured {
-    let secrets = secrets_of(&context.config);
+    let secrets = format_secrets(&context.config);
     context.call.log(LogLevel::Trace, "kinds", &format!("configured with{secrets}"));
-    match does(&context.config) {
+    match behavior_of(&context.config) {
         "panic" => panic!("deliberate, with{secrets}"),
         "fail" => Configured { diagnostics: Diagnostic::error("", secrets).into(), ..Configured::default() },
         _ => Configured::default(),
@@ -75,9 +75,9 @@ pub(super) fn shout_signature() -> FunctionSignature {
 }
 
 /// Whether a validation is to panic: the other components panic later.
-fn validated(config: &Value) -> Diagnostics {
-    if does(config) == "panic in validation" {
-        panic!("deliberate, with{}", secrets_of(config))
+fn validate_config(config: &Value) -> Diagnostics {
+    if behavior_of(config) == "panic in validation" {
+        panic!("deliberate, with{}", format_secrets(config))
     }
     Diagnostics::new()
 }
@@ -91,21 +91,21 @@ impl ErasedDataSource for Lookup {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
     async fn read(&self, context: &Context, config: Value) -> DataRead {
-        let diagnostics = obey(context, &config);
-        DataRead { state: Some(done(config)), deferred: None, diagnostics }
+        let diagnostics = run_behavior(context, &config);
+        DataRead { state: Some(fill_computed(config)), deferred: None, diagnostics }
     }
 }
 
 pub(super) struct Token;
 
 impl Token {
-    fn again(&self, context: &Context, private: &PrivateData) -> Diagnostics {
+    fn run_stored_behavior(&self, context: &Context, private: &PrivateData) -> Diagnostics {
         let word: String = private.get("does").ok().flatten().unwrap_or_default();
-        obey(context, &Value::object([("does", Value::string(word.trim_start_matches("later ")))]))
+        run_behavior(context, &Value::object([("does", Value::string(word.trim_start_matches("later ")))]))
     }
 }
 
@@ -116,70 +116,71 @@ impl ErasedEphemeralResource for Token {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
-        let diagnostics = obey(context, &config);
-        let kept = private.set("does", &does(&config)).and_then(|()| private.set("secret", &secrets_of(&config)));
+        let diagnostics = run_behavior(context, &config);
+        let kept =
+            private.set("does", &behavior_of(&config)).and_then(|()| private.set("secret", &format_secrets(&config)));
         if let Err(error) = kept {
             return Opened { diagnostics: Diagnostic::error("", error.to_string()).into(), ..Opened::default() };
         }
         let renew_at = Some(SystemTime::UNIX_EPOCH + Duration::from_secs(60));
-        Opened { result: Some(done(config)), renew_at, deferred: None, diagnostics }
+        Opened { result: Some(fill_computed(config)), renew_at, deferred: None, diagnostics }
     }
 
     async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
-        Renewed { renew_at: None, diagnostics: self.again(context, private) }
+        Renewed { renew_at: None, diagnostics: self.run_stored_behavior(context, private) }
     }
 
     async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {
-        self.again(context, private)
+        self.run_stored_behavior(context, private)
     }
 }
 
-pub(super) struct Reboot;
+pub(super) struct RebootAction;
 
 #[async_trait]
-impl ErasedAction for Reboot {
+impl ErasedAction for RebootAction {
     fn schema(&self) -> Schema {
         schema(Vec::new())
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
     async fn plan(&self, _: &Context, config: &Value) -> ActionPlan {
-        if does(config) == "panic in planning" {
-            panic!("deliberate, with{}", secrets_of(config))
+        if behavior_of(config) == "panic in planning" {
+            panic!("deliberate, with{}", format_secrets(config))
         }
         ActionPlan::default()
     }
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {
-        progress.report(format!("going on with{}", secrets_of(&config)));
-        if does(&config) == "slow" {
+        progress.report(format!("going on with{}", format_secrets(&config)));
+        if behavior_of(&config) == "slow" {
             context.call().cancellation().cancelled().await;
             return Diagnostic::error("stopped", "").into();
         }
-        obey(context, &config)
+        run_behavior(context, &config)
     }
 }
 
-pub(super) struct Things;
+pub(super) struct ThingLister;
 
 #[async_trait]
-impl ErasedListResource for Things {
+impl ErasedListResource for ThingLister {
     fn schema(&self) -> Schema {
         schema(Vec::new())
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        validated(config)
+        validate_config(config)
     }
 
-    async fn list(&self, context: &Context, query: ListQuery, found: &Found) -> Diagnostics {
+    async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
         for number in 0..3 {
             let id = Value::string(number.to_string());
             let object = super::resource::object(query.config.attribute("secret").cloned(), id.clone());
@@ -193,6 +194,6 @@ impl ErasedListResource for Things {
                 break;
             }
         }
-        obey(context, &query.config)
+        run_behavior(context, &query.config)
     }
 }

@@ -5,7 +5,7 @@
 #![allow(clippy::panic)] // It is there to panic.
 
 mod components;
-mod fuses;
+mod panic_layer;
 mod resource;
 mod store;
 
@@ -20,8 +20,8 @@ use denobridge_framework::erased::{argument_error, async_function};
 use denobridge_framework::{BuildError, ProviderBuilder};
 use denobridge_terraform::{ServeOptions, refuse_direct_start, serve, started_by_host};
 
-use components::{Lookup, Reboot, Things, Token};
-use resource::Thing;
+use components::{Lookup, RebootAction, ThingLister, Token};
+use resource::TestResource;
 use store::Store;
 
 #[tokio::main]
@@ -30,7 +30,9 @@ async fn main() -> ExitCode {
         return refuse_direct_start("terraform-provider-kinds");
     }
     let provider: Arc<dyn Provider> = match provider() {
-        Ok(provider) if std::env::var_os("KINDS_FUSES").is_some() => Arc::new(Surrounded(fuses::Fuses::new(provider))),
+        Ok(provider) if std::env::var_os("KINDS_FUSES").is_some() => {
+            Arc::new(Surrounded(panic_layer::PanicLayer::new(provider)))
+        }
         Ok(provider) => Arc::new(provider),
         Err(error) => {
             eprintln!("{error}");
@@ -49,18 +51,21 @@ async fn main() -> ExitCode {
 fn provider() -> Result<impl Provider + use<>, BuildError> {
     let token = attribute("token", |a| (a.optional, a.sensitive) = (true, true));
     ProviderBuilder::new("kinds")
-        .config_schema(Schema { version: 0, block: Block { attributes: vec![does(), token], ..Block::default() } })
+        .config_schema(Schema {
+            version: 0,
+            block: Block { attributes: vec![behavior_attribute(), token], ..Block::default() },
+        })
         .configure(components::configure)
-        .resource("kinds_thing", Box::new(Thing))
+        .resource("kinds_thing", Box::new(TestResource))
         .data_source("kinds_lookup", Box::new(Lookup))
         .ephemeral_resource("kinds_token", Box::new(Token))
-        .action("kinds_reboot", Box::new(Reboot))
-        .list_resource("kinds_thing", Box::new(Things))
+        .action("kinds_reboot", Box::new(RebootAction))
+        .list_resource("kinds_thing", Box::new(ThingLister))
         .state_store("kinds_store", Box::<Store>::default())
         .function(
             "shout",
             async_function(components::shout_signature(), async |arguments| {
-                match components::text_of(arguments.first()) {
+                match components::str_or_empty(arguments.first()) {
                     "panic" => panic!("deliberate"),
                     "fail" => Err(argument_error(0, "nothing to shout")),
                     text => Ok(denobridge_core::cty::Value::string(text.to_uppercase())),
@@ -76,14 +81,14 @@ fn attribute(name: &str, change: impl FnOnce(&mut Attribute)) -> Attribute {
     attribute
 }
 
-fn does() -> Attribute {
+fn behavior_attribute() -> Attribute {
     attribute("does", |a| a.optional = true)
 }
 
 /// `does` and `secret` are configured, `id` and `key` are computed.
 fn schema(more: Vec<Attribute>) -> Schema {
     let mut attributes = vec![
-        does(),
+        behavior_attribute(),
         attribute("secret", |a| (a.optional, a.sensitive) = (true, true)),
         attribute("id", |a| a.computed = true),
         attribute("key", |a| (a.computed, a.sensitive) = (true, true)),

@@ -8,11 +8,11 @@ use denobridge_framework::erased::*;
 use denobridge_framework::{Context, PlanEdit};
 use serde_json::json;
 
-use super::components::{does, done, obey};
+use super::components::{behavior_of, fill_computed, run_behavior};
 use super::{attribute, schema};
 
 /// `does`, `secret`, `id`, `key` and the write-only `password`.
-pub(super) struct Thing;
+pub(super) struct TestResource;
 
 /// One of its objects.
 pub(super) fn object(secret: Option<Value>, id: Value) -> Value {
@@ -22,18 +22,18 @@ pub(super) fn object(secret: Option<Value>, id: Value) -> Value {
 }
 
 /// Stores `does` in the private data, for delete and read.
-fn made(planned: Value) -> Value {
-    done(planned)
+fn applied_state(planned: Value) -> Value {
+    fill_computed(planned)
 }
 
 #[async_trait]
-impl ErasedResource for Thing {
+impl ErasedResource for TestResource {
     fn schema(&self) -> Schema {
         schema(vec![attribute("password", |a| (a.optional, a.write_only) = (true, true))])
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        if does(config) == "panic in validation" {
+        if behavior_of(config) == "panic in validation" {
             panic!("deliberate")
         }
         Diagnostics::new()
@@ -51,45 +51,45 @@ impl ErasedResource for Thing {
     }
 
     async fn modify_plan(&self, _: &Context, plan: &mut PlanEdit) -> Diagnostics {
-        if does(plan.planned()) == "panic in planning" {
+        if behavior_of(plan.planned()) == "panic in planning" {
             panic!("deliberate")
         }
         Diagnostics::new()
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
-        if does(&request.config) == "slow" {
+        if behavior_of(&request.config) == "slow" {
             context.call().log(denobridge_core::call::LogLevel::Info, "kinds", "waiting to be stopped");
             context.call().cancellation().cancelled().await;
             let stopped = Diagnostic::error("stopped", "The object is there in part.");
-            return Outcome { state: Some(made(request.planned)), diagnostics: stopped.into() };
+            return Outcome { state: Some(applied_state(request.planned)), diagnostics: stopped.into() };
         }
-        let diagnostics = obey(context, &request.config);
+        let diagnostics = run_behavior(context, &request.config);
         if let Err(error) = request.private.set("secret", &request.config.attribute("password").and_then(Value::as_str))
         {
             return Outcome::failed(Diagnostic::error("", error.to_string()));
         }
-        Outcome { state: Some(made(request.planned)), diagnostics }
+        Outcome { state: Some(applied_state(request.planned)), diagnostics }
     }
 
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
-        let diagnostics = obey(context, &request.state);
+        let diagnostics = run_behavior(context, &request.state);
         Outcome { state: Some(request.state), diagnostics }
     }
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
-        let diagnostics = obey(context, &request.config);
-        Outcome { state: Some(made(request.planned)), diagnostics }
+        let diagnostics = run_behavior(context, &request.config);
+        Outcome { state: Some(applied_state(request.planned)), diagnostics }
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
-        obey(context, &request.prior)
+        run_behavior(context, &request.prior)
     }
 
     async fn import(&self, context: &Context, request: Import<'_>) -> Outcome {
         let ImportTarget::Id(id) = request.target;
-        let diagnostics = obey(context, &Value::object([("does", Value::string(id))]));
-        Outcome { state: Some(done(object(None, Value::string(id)))), diagnostics }
+        let diagnostics = run_behavior(context, &Value::object([("does", Value::string(id))]));
+        Outcome { state: Some(fill_computed(object(None, Value::string(id)))), diagnostics }
     }
 
     async fn upgrade_identity(&self, _: &Context, request: UpgradeIdentity) -> Result<Value, Diagnostics> {
@@ -111,7 +111,7 @@ impl ErasedResource for Thing {
         if request.state["does"] == json!("fail") {
             return Outcome::failed(Diagnostic::error("", format!("cannot use {secret}")));
         }
-        Outcome::of(done(object(request.state["secret"].as_str().map(Value::string), Value::string("1"))))
+        Outcome::of(fill_computed(object(request.state["secret"].as_str().map(Value::string), Value::string("1"))))
     }
 
     fn generates_config(&self) -> bool {
@@ -119,7 +119,7 @@ impl ErasedResource for Thing {
     }
 
     async fn generate_config(&self, context: &Context, state: Value) -> Outcome {
-        let diagnostics = obey(context, &state);
+        let diagnostics = run_behavior(context, &state);
         let null = || Value::null(Type::String);
         let config = state.with_attribute("id", null()).with_attribute("key", null());
         Outcome { state: Some(config), diagnostics }
@@ -128,7 +128,7 @@ impl ErasedResource for Thing {
     async fn upgrade(&self, context: &Context, request: Upgrade) -> Outcome {
         let part = |name: &str| Value::string(request.state[name].as_str().unwrap_or_default());
         let secret = Some(part("secret"));
-        let diagnostics = obey(context, &Value::object(["does", "secret"].map(|name| (name, part(name)))));
-        Outcome { state: Some(done(object(secret, Value::string("1")))), diagnostics }
+        let diagnostics = run_behavior(context, &Value::object(["does", "secret"].map(|name| (name, part(name)))));
+        Outcome { state: Some(fill_computed(object(secret, Value::string("1")))), diagnostics }
     }
 }

@@ -11,7 +11,7 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::ErasedStateStore;
 use parking_lot::Mutex;
 
-use super::components::{does, obey};
+use super::components::{behavior_of, run_behavior};
 use super::schema;
 
 /// Stores states in memory and applies the configured `does` to each request.
@@ -22,15 +22,15 @@ pub(super) struct Store {
 }
 
 impl Store {
-    fn obey(&self, context: &Context) -> Diagnostics {
+    fn run_behavior(&self, context: &Context) -> Diagnostics {
         let config = self.config.lock().clone();
         let Some(config) = config else { return Diagnostic::error("not configured", "").into() };
-        let word = does(&config).trim_start_matches("later ").to_owned();
-        obey(context, &config.with_attribute("does", Value::string(word)))
+        let word = behavior_of(&config).trim_start_matches("later ").to_owned();
+        run_behavior(context, &config.with_attribute("does", Value::string(word)))
     }
 
-    fn tried<T>(&self, context: &Context, result: T) -> Result<T, Diagnostics> {
-        let said = self.obey(context);
+    fn check_behavior<T>(&self, context: &Context, result: T) -> Result<T, Diagnostics> {
+        let said = self.run_behavior(context);
         if said.has_errors() { Err(said) } else { Ok(result) }
     }
 }
@@ -42,7 +42,7 @@ impl ErasedStateStore for Store {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        if does(config) == "panic in validation" {
+        if behavior_of(config) == "panic in validation" {
             panic!("deliberate")
         }
         Diagnostics::new()
@@ -50,34 +50,34 @@ impl ErasedStateStore for Store {
 
     async fn configure(&self, context: &Context, config: Value) -> Diagnostics {
         *self.config.lock() = Some(config.clone());
-        obey(context, &config)
+        run_behavior(context, &config)
     }
 
     async fn read(&self, context: &Context, state_id: &str) -> Result<Option<Bytes>, Diagnostics> {
         let state = self.states.lock().get(state_id).cloned();
-        self.tried(context, state)
+        self.check_behavior(context, state)
     }
 
     async fn write(&self, context: &Context, state_id: &str, state: Bytes) -> Diagnostics {
         self.states.lock().insert(state_id.to_owned(), state);
-        self.obey(context)
+        self.run_behavior(context)
     }
 
     async fn lock(&self, context: &Context, state_id: &str, operation: &str) -> Result<String, Diagnostics> {
-        self.tried(context, format!("{state_id} for {operation}"))
+        self.check_behavior(context, format!("{state_id} for {operation}"))
     }
 
     async fn unlock(&self, context: &Context, _: &str, _: &str) -> Diagnostics {
-        self.obey(context)
+        self.run_behavior(context)
     }
 
     async fn list(&self, context: &Context) -> Result<Vec<String>, Diagnostics> {
         let names = self.states.lock().keys().cloned().collect();
-        self.tried(context, names)
+        self.check_behavior(context, names)
     }
 
     async fn delete(&self, context: &Context, state_id: &str) -> Diagnostics {
         self.states.lock().remove(state_id);
-        self.obey(context)
+        self.run_behavior(context)
     }
 }

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use denobridge_core::provider::*;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
 use denobridge_terraform::launch::PlainSpawner;
-use denobridge_terraform::{LaunchOptions, Observer, TapOptions, tap};
+use denobridge_terraform::{LaunchOptions, Observer, ProxyOptions, proxy};
 use futures::StreamExt as _;
 
 #[tokio::main]
@@ -17,12 +17,12 @@ async fn main() -> ExitCode {
     let program = std::env::var_os("TAP_PROGRAM").unwrap_or_default();
     let observer: Option<Arc<dyn Observer>> = match std::env::var("TAP_OBSERVER").unwrap_or_default().as_str() {
         "" => None,
-        "quiet" => Some(Arc::new(Seeing(Manner::Quiet))),
-        "loud" => Some(Arc::new(Seeing(Manner::Loud))),
-        _ => Some(Arc::new(Seeing(Manner::Refusing))),
+        "quiet" => Some(Arc::new(TestObserver(ObserverMode::Quiet))),
+        "loud" => Some(Arc::new(TestObserver(ObserverMode::Warn))),
+        _ => Some(Arc::new(TestObserver(ObserverMode::Deny))),
     };
     let launch = LaunchOptions::new("example/tapped", program, silent, Arc::new(PlainSpawner));
-    match tap(TapOptions { provider_type: "tapped".to_owned(), launch, observer }).await {
+    match proxy(ProxyOptions { provider_type: "tapped".to_owned(), launch, observer }).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("{error}");
@@ -33,25 +33,25 @@ async fn main() -> ExitCode {
 
 /// The observer's behaviour.
 #[derive(Clone, Copy, PartialEq)]
-enum Manner {
+enum ObserverMode {
     /// Nothing.
     Quiet,
     /// Add a warning to every response.
-    Loud,
+    Warn,
     /// Replace every response with an error.
-    Refusing,
+    Deny,
 }
 
-struct Seeing(Manner);
+struct TestObserver(ObserverMode);
 
 #[async_trait]
-impl Observer for Seeing {
+impl Observer for TestObserver {
     fn mount(&self, provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
-        Arc::new(Layered(Seen { inner: provider, manner: self.0 }))
+        Arc::new(Layered(ObserverLayer { inner: provider, manner: self.0 }))
     }
 
     fn wants_plans_of_deletions(&self) -> bool {
-        self.0 == Manner::Refusing
+        self.0 == ObserverMode::Deny
     }
 
     async fn stopping(&self) {
@@ -63,39 +63,39 @@ impl Observer for Seeing {
     }
 }
 
-struct Seen {
+struct ObserverLayer {
     inner: Arc<dyn Provider>,
-    manner: Manner,
+    manner: ObserverMode,
 }
 
-impl Seen {
-    fn refusal(&self) -> Option<Diagnostics> {
-        (self.manner == Manner::Refusing).then(|| Diagnostic::error("refused", "by the observer").into())
+impl ObserverLayer {
+    fn denial(&self) -> Option<Diagnostics> {
+        (self.manner == ObserverMode::Deny).then(|| Diagnostic::error("refused", "by the observer").into())
     }
 
-    fn remark(&self, diagnostics: &mut Diagnostics) {
-        if self.manner == Manner::Loud {
+    fn add_warning(&self, diagnostics: &mut Diagnostics) {
+        if self.manner == ObserverMode::Warn {
             diagnostics.push(Diagnostic::warning("seen", "by the observer"));
         }
     }
 }
 
-macro_rules! seen {
+macro_rules! observe_methods {
     ($($procedure:ident($request:ident) -> $response:ident;)*) => {
         #[async_trait]
-        impl Layer for Seen {
+        impl Layer for ObserverLayer {
             fn inner(&self) -> &dyn Provider {
                 &*self.inner
             }
 
             $(
                 async fn $procedure(&self, call: &Call, request: $request) -> Result<$response, CallError> {
-                    if let Some(diagnostics) = self.refusal() {
+                    if let Some(diagnostics) = self.denial() {
                         #[allow(clippy::needless_update)] // Some answers have nothing but diagnostics.
                         return Ok($response { diagnostics, ..Default::default() });
                     }
                     let mut answer = self.inner.$procedure(call, request).await?;
-                    self.remark(&mut answer.diagnostics);
+                    self.add_warning(&mut answer.diagnostics);
                     Ok(answer)
                 }
             )*
@@ -105,7 +105,7 @@ macro_rules! seen {
                 call: &Call,
                 request: InvokeActionRequest,
             ) -> Result<InvokeActionResponse, CallError> {
-                if let Some(diagnostics) = self.refusal() {
+                if let Some(diagnostics) = self.denial() {
                     let end = InvokeActionEvent::Completed(diagnostics);
                     return Ok(InvokeActionResponse { events: futures::stream::once(async { end }).boxed() });
                 }
@@ -113,7 +113,7 @@ macro_rules! seen {
                 let seen = Self { inner: Arc::clone(&self.inner), manner: self.manner };
                 let events = answer.events.map(move |event| match event {
                     InvokeActionEvent::Completed(mut diagnostics) => {
-                        seen.remark(&mut diagnostics);
+                        seen.add_warning(&mut diagnostics);
                         InvokeActionEvent::Completed(diagnostics)
                     }
                     other => other,
@@ -124,7 +124,7 @@ macro_rules! seen {
     };
 }
 
-seen! {
+observe_methods! {
     configure_provider(ConfigureProviderRequest) -> ConfigureProviderResponse;
     read_resource(ReadResourceRequest) -> ReadResourceResponse;
     plan_resource_change(PlanResourceChangeRequest) -> PlanResourceChangeResponse;

@@ -29,11 +29,12 @@ async fn main() -> ExitCode {
         Ok("5") => ServeOptions::new(ADDRESS).with_protocols([Protocol::V5]),
         _ => ServeOptions::new(ADDRESS),
     };
-    let schema = if std::env::var_os("TINY_NESTED").is_some() { schema::with_nested() } else { schema::provider() };
-    let provider = Arc::new(Tiny { schema: Arc::new(schema), states: store::States::default() });
+    let schema =
+        if std::env::var_os("TINY_NESTED").is_some() { schema::provider_with_nested() } else { schema::provider() };
+    let provider = Arc::new(TinyProvider { schema: Arc::new(schema), states: store::States::default() });
     let asked_for = |option: &str| std::env::args().any(|argument| argument == option);
     if asked_for("--install") {
-        return installed();
+        return install_override();
     }
     let served = if asked_for("--debug") {
         serve_debug(provider, options).await
@@ -52,7 +53,7 @@ async fn main() -> ExitCode {
 }
 
 /// Adds this provider to the CLI configuration.
-fn installed() -> ExitCode {
+fn install_override() -> ExitCode {
     let written = DevOverride::of_this_program(ADDRESS)
         .and_then(|provider| install::write(&provider, &install::configuration_file()?));
     match written {
@@ -67,7 +68,7 @@ fn installed() -> ExitCode {
     }
 }
 
-struct Tiny {
+struct TinyProvider {
     schema: Arc<ProviderSchema>,
     states: store::States,
 }
@@ -77,14 +78,14 @@ fn decode(value: &DynamicValue, schema: &Schema) -> Result<Value, CallError> {
     value.decode(&schema.implied_type()).map_err(|error| CallError::Internal { message: error.to_string() })
 }
 
-impl Tiny {
+impl TinyProvider {
     fn resource(&self, type_name: &str) -> &Schema {
         &self.schema.resources[type_name]
     }
 }
 
 #[async_trait]
-impl Provider for Tiny {
+impl Provider for TinyProvider {
     async fn get_provider_schema(
         &self,
         _: &Call,
@@ -168,7 +169,7 @@ impl Provider for Tiny {
         _: &Call,
         request: ImportResourceStateRequest,
     ) -> Result<ImportResourceStateResponse, CallError> {
-        let state = note::found(&request.id);
+        let state = note::load_note(&request.id);
         let imported = ImportedResource { type_name: request.type_name, state: state.into(), ..Default::default() };
         Ok(ImportResourceStateResponse { imported_resources: vec![imported], ..Default::default() })
     }
@@ -233,7 +234,7 @@ impl Provider for Tiny {
         let event = |path: &str| ListResourceEvent {
             identity: note::identity(path).into(),
             display_name: path.to_owned(),
-            resource_object: request.include_resource_object.then(|| note::found(path).into()),
+            resource_object: request.include_resource_object.then(|| note::load_note(path).into()),
             diagnostics: Diagnostics::new(),
         };
         let count = usize::try_from(request.limit).unwrap_or(0);

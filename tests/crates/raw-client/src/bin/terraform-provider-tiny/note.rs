@@ -9,7 +9,7 @@ fn text<'v>(value: &'v Value, attribute: &str) -> Option<&'v str> {
     value.attribute(attribute).and_then(Value::as_str)
 }
 
-fn gone(value: &Value) -> Value {
+fn null_state(value: &Value) -> Value {
     Value::null(value.ty())
 }
 
@@ -19,7 +19,7 @@ pub(super) fn identity(path: &str) -> Value {
 }
 
 /// The note at `path` as it is on disk.
-pub(super) fn found(path: &str) -> Value {
+pub(super) fn load_note(path: &str) -> Value {
     let content = std::fs::read_to_string(path).map_or_else(|_| Value::null(Type::String), Value::string);
     Value::object([("id", Value::string(path)), ("path", Value::string(path)), ("text", content)])
 }
@@ -32,7 +32,7 @@ pub(super) fn read(state: Value) -> Value {
             state.with_attribute("text", Value::string(content))
         }
         Ok(_) => state,
-        Err(_) => gone(&state),
+        Err(_) => null_state(&state),
     }
 }
 

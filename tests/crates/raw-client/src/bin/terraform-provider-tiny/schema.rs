@@ -31,7 +31,7 @@ fn schema(attributes: impl IntoIterator<Item = Attribute>) -> Schema {
     Schema { version: 0, block: Block { attributes: attributes.into_iter().collect(), ..Block::default() } }
 }
 
-fn named(schemas: impl IntoIterator<Item = (&'static str, Schema)>) -> BTreeMap<Arc<str>, Schema> {
+fn schema_map(schemas: impl IntoIterator<Item = (&'static str, Schema)>) -> BTreeMap<Arc<str>, Schema> {
     schemas.into_iter().map(|(name, schema)| (Arc::from(name), schema)).collect()
 }
 
@@ -75,19 +75,19 @@ pub(super) fn provider() -> ProviderSchema {
     ProviderSchema {
         provider: endpoint,
         provider_meta: None,
-        resources: named([("tiny_note", note()), ("tiny_slow", note()), ("tiny_bomb", note())]),
+        resources: schema_map([("tiny_note", note()), ("tiny_slow", note()), ("tiny_bomb", note())]),
         identities: [(Arc::from("tiny_note"), IdentitySchema { version: 0, attributes: vec![path] })].into(),
-        data_sources: named([("tiny_length", schema([required("text"), computed("length", Type::Number)]))]),
-        ephemeral_resources: named([("tiny_token", schema([required("for"), computed("token", Type::String)]))]),
-        list_resources: named([("tiny_note", schema([optional("filter")]))]),
-        state_stores: named([("tiny_store", schema([optional("prefix")]))]),
-        actions: named([("tiny_ring", schema([])), ("tiny_mute", schema([])), ("tiny_crash", schema([]))]),
+        data_sources: schema_map([("tiny_length", schema([required("text"), computed("length", Type::Number)]))]),
+        ephemeral_resources: schema_map([("tiny_token", schema([required("for"), computed("token", Type::String)]))]),
+        list_resources: schema_map([("tiny_note", schema([optional("filter")]))]),
+        state_stores: schema_map([("tiny_store", schema([optional("prefix")]))]),
+        actions: schema_map([("tiny_ring", schema([])), ("tiny_mute", schema([])), ("tiny_crash", schema([]))]),
         functions: [(Arc::from("shout"), shout)].into(),
     }
 }
 
 /// The schema plus a resource that needs protocol 6 and limits its number of blocks.
-pub(super) fn with_nested() -> ProviderSchema {
+pub(super) fn provider_with_nested() -> ProviderSchema {
     let mut folder = Attribute::nested("notes", Nesting::List, vec![required("path")]);
     folder.optional = true;
     let mut described = schema([folder]);

@@ -10,7 +10,7 @@ use futures::stream::{self, BoxStream};
 use parking_lot::Mutex;
 
 /// Bytes per chunk.
-const CHUNK: usize = 4;
+const CHUNK_SIZE: usize = 4;
 
 /// All states by name.
 #[derive(Default)]
@@ -28,9 +28,9 @@ impl States {
             return stream::iter([Err(Diagnostic::error("No such state", name).into())]).boxed();
         };
         let total = state.len();
-        let starts = (0..total).step_by(CHUNK);
+        let starts = (0..total).step_by(CHUNK_SIZE);
         stream::iter(starts.map(move |start| {
-            let end = total.min(start + CHUNK);
+            let end = total.min(start + CHUNK_SIZE);
             Ok(StateChunk {
                 bytes: state.slice(start..end),
                 total_length: total as i64,

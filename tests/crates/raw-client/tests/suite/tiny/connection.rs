@@ -6,15 +6,15 @@ use std::process::Stdio;
 use denobridge_terraform::proto::tfplugin6 as pb;
 use tokio::process::Command;
 
-use super::support::{COOKIE, ClientCertificate, PROGRAM, Plugin, client, soon};
+use super::support::{ClientCertificate, MAGIC_COOKIE, PROGRAM, Plugin, client, with_timeout};
 
-async fn answers(plugin: &Plugin, shown: Option<&ClientCertificate>) -> bool {
+async fn accepts_client(plugin: &Plugin, shown: Option<&ClientCertificate>) -> bool {
     // With TLS 1.3 a client learns only from its first read that it was refused.
     match plugin.try_connect(shown).await {
         Err(_) => false,
         Ok(channel) => {
             let request = pb::get_provider_schema::Request {};
-            soon("an answer or a refusal", client(channel).get_provider_schema(request)).await.is_ok()
+            with_timeout("an answer or a refusal", client(channel).get_provider_schema(request)).await.is_ok()
         }
     }
 }
@@ -41,8 +41,8 @@ async fn accepts_host_p521_certificate() {
 #[tokio::test]
 async fn rejects_untrusted_certificate() {
     let plugin = Plugin::start(PROGRAM).await;
-    assert!(!answers(&plugin, Some(&ClientCertificate::STRANGER)).await);
-    assert!(!answers(&plugin, Some(&ClientCertificate::IMPOSTOR)).await);
+    assert!(!accepts_client(&plugin, Some(&ClientCertificate::UNTRUSTED)).await);
+    assert!(!accepts_client(&plugin, Some(&ClientCertificate::WRONG_KEY)).await);
     // The refusal is about that client alone.
     plugin.provider().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
 }
@@ -50,14 +50,14 @@ async fn rejects_untrusted_certificate() {
 #[tokio::test]
 async fn rejects_client_without_certificate() {
     let plugin = Plugin::start(PROGRAM).await;
-    assert!(!answers(&plugin, None).await);
+    assert!(!accepts_client(&plugin, None).await);
 }
 
 #[tokio::test]
 async fn accepts_host_without_tls() {
     let plugin = Plugin::start_plain(PROGRAM).await;
     assert_eq!(plugin.fields[5], "");
-    assert!(answers(&plugin, None).await);
+    assert!(accepts_client(&plugin, None).await);
 }
 
 #[tokio::test]
@@ -73,8 +73,8 @@ async fn missing_cookie_prints_plugin_notice() {
     for cookie in [None, Some("another")] {
         let mut command = Command::new(PROGRAM);
         command.env_clear().stdin(Stdio::null());
-        command.envs(cookie.map(|value| (COOKIE.0, value)));
-        let output = soon("the help", command.output()).await.unwrap();
+        command.envs(cookie.map(|value| (MAGIC_COOKIE.0, value)));
+        let output = with_timeout("the help", command.output()).await.unwrap();
         assert_eq!(output.status.code(), Some(1));
         assert!(output.stdout.is_empty());
         let help = String::from_utf8(output.stderr).unwrap();
@@ -85,8 +85,8 @@ async fn missing_cookie_prints_plugin_notice() {
 #[tokio::test]
 async fn reports_invalid_environment() {
     let mut command = Command::new(PROGRAM);
-    command.env_clear().env(COOKIE.0, COOKIE.1).env("PLUGIN_CLIENT_CERT", "nonsense");
-    let output = soon("the error", command.output()).await.unwrap();
+    command.env_clear().env(MAGIC_COOKIE.0, MAGIC_COOKIE.1).env("PLUGIN_CLIENT_CERT", "nonsense");
+    let output = with_timeout("the error", command.output()).await.unwrap();
     assert_eq!(output.status.code(), Some(1));
     let error = String::from_utf8(output.stderr).unwrap();
     assert!(error.starts_with("PLUGIN_CLIENT_CERT is not a valid PEM certificate"), "{error}");

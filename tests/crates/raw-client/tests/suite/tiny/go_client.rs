@@ -8,30 +8,30 @@ use serde_json::Value as Json;
 use super::support::PROGRAM;
 
 /// Runs the host in a folder of its own, where the provider keeps its note.
-async fn answers(protocol: &str) -> Json {
+async fn run_go_host(protocol: &str) -> Json {
     let folder = tempfile::tempdir().unwrap();
     let build = Path::new(env!("CARGO_TARGET_TMPDIR")).join("go-host-of-tiny");
     let arguments = ["-plugin", PROGRAM, "-provider", "tiny", "-protocol", protocol];
-    let answers = go_host::answers(&build, &arguments, folder.path()).await;
+    let answers = go_host::collect_responses(&build, &arguments, folder.path()).await;
     assert_eq!(std::fs::read_to_string(folder.path().join("a.txt")).unwrap(), "one");
     answers
 }
 
-fn expected_of_6() -> Json {
+fn expected_v6_responses() -> Json {
     serde_json::from_str(include_str!("../../../go-client/answers.json")).unwrap()
 }
 
 /// F4 and F60, with the host's own libraries: AutoMTLS, and an answer from every procedure.
 #[tokio::test]
 async fn serves_every_protocol_6_procedure() {
-    let differences = differences(&answers("6").await, &expected_of_6());
+    let differences = differences(&run_go_host("6").await, &expected_v6_responses());
     assert!(differences.is_empty(), "{differences:#?}");
 }
 
 /// Protocol 5 answers the same, but for state stores, the older names, and the configuration that it gives back.
 #[tokio::test]
 async fn serves_every_protocol_5_procedure() {
-    let mut expected = expected_of_6();
+    let mut expected = expected_v6_responses();
     let procedures = expected.as_object_mut().unwrap();
     for of_state_stores in [
         "ValidateStateStoreConfig",
@@ -60,6 +60,6 @@ async fn serves_every_protocol_5_procedure() {
     procedures["GetSchema"].as_object_mut().unwrap().remove("state_store_schemas").unwrap();
     procedures["PrepareProviderConfig"] =
         serde_json::json!({ "prepared_config": { "endpoint": [{ "url": "http://localhost" }] } });
-    let differences = differences(&answers("5").await, &expected);
+    let differences = differences(&run_go_host("5").await, &expected);
     assert!(differences.is_empty(), "{differences:#?}");
 }

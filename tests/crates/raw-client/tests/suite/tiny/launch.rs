@@ -10,19 +10,19 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::*;
 use denobridge_core::{Call, CallError, Diagnostics, DynamicValue, Provider};
 use denobridge_terraform::launch::PlainSpawner;
-use denobridge_terraform::launch::{Spawner, Started};
+use denobridge_terraform::launch::{SpawnedProcess, Spawner};
 use denobridge_terraform::{ForeignProvider, LaunchError, LaunchOptions, launch};
 use futures::StreamExt as _;
 use futures::future::{BoxFuture, FutureExt as _, Shared};
 use futures::stream;
 
-use super::support::{ApplyMarker, LIMIT, PROGRAM, note, note_type, soon, take_file};
+use super::support::{ApplyMarker, PROGRAM, TIMEOUT, note, note_type, wait_and_remove_file, with_timeout};
 
 /// Keeps what providers log.
 #[derive(Default)]
-struct Logged(Mutex<Vec<String>>);
+struct CapturedLog(Mutex<Vec<String>>);
 
-impl LogSink for Logged {
+impl LogSink for CapturedLog {
     fn enabled(&self, _: LogLevel) -> bool {
         true
     }
@@ -33,12 +33,12 @@ impl LogSink for Logged {
 }
 
 pub fn options(program: impl Into<PathBuf>) -> LaunchOptions {
-    LaunchOptions::new("example/tiny", program, Arc::new(Logged::default()), Arc::new(PlainSpawner))
+    LaunchOptions::new("example/tiny", program, Arc::new(CapturedLog::default()), Arc::new(PlainSpawner))
 }
 
 async fn start(protocol: u32) -> ForeignProvider {
     let environment = vec![("TINY_PROTOCOL".into(), protocol.to_string().into())];
-    let provider = soon("launch", launch(LaunchOptions { environment, ..options(PROGRAM) })).await.unwrap();
+    let provider = with_timeout("launch", launch(LaunchOptions { environment, ..options(PROGRAM) })).await.unwrap();
     assert_eq!(provider.protocol(), protocol);
     provider
 }
@@ -47,41 +47,41 @@ async fn start_with_marker(program: impl Into<PathBuf>) -> (ForeignProvider, App
     let marker = ApplyMarker::new();
     let (name, path) = marker.variable();
     let environment = vec![(name.into(), path.into())];
-    (soon("launch", launch(LaunchOptions { environment, ..options(program) })).await.unwrap(), marker)
+    (with_timeout("launch", launch(LaunchOptions { environment, ..options(program) })).await.unwrap(), marker)
 }
 
 /// Awaits a future after the first attempt to spawn, and before the handshake timeout starts.
 struct AfterSpawn(Shared<BoxFuture<'static, ()>>);
 
 impl Spawner for AfterSpawn {
-    fn spawn(&self, command: std::process::Command) -> BoxFuture<'static, std::io::Result<Started>> {
+    fn spawn(&self, command: std::process::Command) -> BoxFuture<'static, std::io::Result<SpawnedProcess>> {
         let hook = self.0.clone();
         PlainSpawner.spawn(command).then(|started| hook.map(|()| started)).boxed()
     }
 }
 
 /// A program that is this shell script.
-fn script(directory: &FilePath, text: &str) -> PathBuf {
+fn write_script(directory: &FilePath, text: &str) -> PathBuf {
     let path = directory.join("terraform-provider-x");
     std::fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
     path
 }
 
-async fn refused(text: &str) -> String {
+async fn launch_error(text: &str) -> String {
     let directory = tempfile::tempdir().unwrap();
-    let program = script(directory.path(), text);
-    let launched = soon("launch", launch(LaunchOptions { start_limit: LIMIT, ..options(program) })).await;
+    let program = write_script(directory.path(), text);
+    let launched = with_timeout("launch", launch(LaunchOptions { start_limit: TIMEOUT, ..options(program) })).await;
     launched.err().unwrap().to_string()
 }
 
 #[tokio::test]
 async fn passes_log_level_to_provider() {
-    let said = refused("echo sdk=$TF_LOG_SDK own=$TF_LOG_PROVIDER_X >&2; exit 3").await;
+    let said = launch_error("echo sdk=$TF_LOG_SDK own=$TF_LOG_PROVIDER_X >&2; exit 3").await;
     assert!(said.ends_with("\n  sdk=TRACE own=TRACE"), "{said}");
 }
 
-fn decoded(value: &DynamicValue) -> Value {
+fn decode_note(value: &DynamicValue) -> Value {
     value.decode(&note_type()).unwrap()
 }
 
@@ -95,7 +95,7 @@ async fn both_protocols_behave_identically() {
         let schema = provider.get_provider_schema(&call, GetProviderSchemaRequest {}).await.unwrap();
         assert_eq!(schema.diagnostics, Diagnostics::new());
         schemas.push(schema.schema);
-        life(&provider, &directory.path().join("note.txt").to_string_lossy()).await;
+        run_lifecycle(&provider, &directory.path().join("note.txt").to_string_lossy()).await;
         provider.shutdown().await;
         let gone = provider.get_metadata(&call, GetMetadataRequest {}).await.unwrap_err();
         assert!(matches!(gone, CallError::Unavailable { .. }), "{gone:?}");
@@ -107,7 +107,7 @@ async fn both_protocols_behave_identically() {
 }
 
 /// Create, read, find and delete a note.
-async fn life(provider: &ForeignProvider, path: &str) {
+async fn run_lifecycle(provider: &ForeignProvider, path: &str) {
     let call = Call::new();
     let type_name: Arc<str> = "tiny_note".into();
     let null = || DynamicValue::from(Value::null(note_type()));
@@ -136,7 +136,7 @@ async fn life(provider: &ForeignProvider, path: &str) {
     };
     let applied = provider.apply_resource_change(&call, apply).await.unwrap();
     assert_eq!(applied.diagnostics, Diagnostics::new());
-    let state = decoded(&applied.new_state);
+    let state = decode_note(&applied.new_state);
     assert_eq!(state.attribute("id"), Some(&Value::string(path)));
     assert_eq!(std::fs::read_to_string(path).unwrap(), "hello");
 
@@ -148,12 +148,12 @@ async fn life(provider: &ForeignProvider, path: &str) {
         ..Default::default()
     };
     let read = provider.read_resource(&call, read).await.unwrap();
-    assert_eq!(decoded(&read.new_state).attribute("text"), Some(&Value::string("changed")));
+    assert_eq!(decode_note(&read.new_state).attribute("text"), Some(&Value::string("changed")));
     assert_eq!(read.private, "{}");
 
     let import = ImportResourceStateRequest { type_name: type_name.clone(), id: path.to_owned(), ..Default::default() };
     let imported = provider.import_resource_state(&call, import).await.unwrap().imported_resources;
-    assert_eq!(decoded(&imported[0].state).attribute("text"), Some(&Value::string("changed")));
+    assert_eq!(decode_note(&imported[0].state).attribute("text"), Some(&Value::string("changed")));
 
     let delete = ApplyResourceChangeRequest {
         type_name,
@@ -279,10 +279,10 @@ async fn cancelled_call_returns_partial_state() {
         marker.wait().await;
         cancellation.cancel();
     };
-    let (applied, ()) = soon("apply", async { tokio::join!(applied, cancelled) }).await;
+    let (applied, ()) = with_timeout("apply", async { tokio::join!(applied, cancelled) }).await;
     let applied = applied.unwrap();
     assert!(applied.diagnostics.has_errors());
-    assert_eq!(decoded(&applied.new_state).attribute("id"), Some(&Value::string("half done")));
+    assert_eq!(decode_note(&applied.new_state).attribute("id"), Some(&Value::string("half done")));
 }
 
 #[tokio::test]
@@ -294,14 +294,14 @@ async fn call_times_out_at_deadline() {
         planned_state: note("x", "y").into(),
         ..Default::default()
     };
-    let error = soon("apply", provider.apply_resource_change(&call, apply)).await.unwrap_err();
+    let error = with_timeout("apply", provider.apply_resource_change(&call, apply)).await.unwrap_err();
     assert_eq!(error.to_string(), "no response from example/tiny within the operation timeout");
 }
 
 #[tokio::test]
 async fn crash_error_includes_recent_stderr() {
     let directory = tempfile::tempdir().unwrap();
-    let program = script(directory.path(), &format!("echo 'panic: boom' >&2\nexec {PROGRAM}"));
+    let program = write_script(directory.path(), &format!("echo 'panic: boom' >&2\nexec {PROGRAM}"));
     let (provider, marker) = start_with_marker(program).await;
     let call = Call::new();
     provider.get_provider_schema(&call, GetProviderSchemaRequest {}).await.unwrap();
@@ -316,7 +316,7 @@ async fn crash_error_includes_recent_stderr() {
         let id = rustix::process::Pid::from_raw(provider.process_id().unwrap() as i32).unwrap();
         rustix::process::kill_process(id, rustix::process::Signal::KILL).unwrap();
     };
-    let (applied, ()) = soon("apply", async { tokio::join!(applied, killed) }).await;
+    let (applied, ()) = with_timeout("apply", async { tokio::join!(applied, killed) }).await;
     let expected = "example/tiny exited during ApplyResourceChange: signal: 9 (SIGKILL)\n\
                     Recent output:\n  panic: boom";
     assert_eq!(applied.unwrap_err().to_string(), expected);
@@ -329,23 +329,23 @@ async fn crash_error_includes_recent_stderr() {
 
 #[tokio::test]
 async fn reports_handshake_failures() {
-    let ended = refused("echo 'no such flag' >&2; exit 3").await;
+    let ended = launch_error("echo 'no such flag' >&2; exit 3").await;
     let expected = "provider example/tiny exited before completing the plugin handshake: exit status: 3\n\
                     Recent output:\n  no such flag";
     assert_eq!(ended, expected);
     let directory = tempfile::tempdir().unwrap();
     let printed = directory.path().join("printed");
     let arguments = vec!["-c".into(), "echo starting >&2; : > \"$0\"; exec sleep 60".into(), printed.clone().into()];
-    let spawner = Arc::new(AfterSpawn(async move { take_file(&printed).await }.boxed().shared()));
+    let spawner = Arc::new(AfterSpawn(async move { wait_and_remove_file(&printed).await }.boxed().shared()));
     let silent = LaunchOptions { arguments, spawner, start_limit: Duration::from_millis(300), ..options("/bin/sh") };
-    let silent = soon("launch", launch(silent)).await.err().unwrap().to_string();
+    let silent = with_timeout("launch", launch(silent)).await.err().unwrap().to_string();
     let expected =
         "provider example/tiny did not complete the plugin handshake within 0.3s\nRecent output:\n  starting";
     assert_eq!(silent, expected);
-    let other = refused("echo hello; exec sleep 60").await;
+    let other = launch_error("echo hello; exec sleep 60").await;
     let expected = "provider example/tiny is not a compatible plugin: expected a handshake line, found \"hello\"";
     assert_eq!(other, expected);
-    let nobody = refused("echo '1|6|unix|/nowhere/socket|grpc|'; exec sleep 60").await;
+    let nobody = launch_error("echo '1|6|unix|/nowhere/socket|grpc|'; exec sleep 60").await;
     assert!(nobody.starts_with("failed to connect to provider example/tiny: "), "{nobody}");
     assert!(nobody.contains("No such file or directory"), "{nobody}");
     let missing = launch(options("/nowhere/terraform-provider-x")).await.err().unwrap();
@@ -364,7 +364,7 @@ async fn retries_busy_executable() {
     };
     let (writing, program) = being_written("terraform-provider-x");
     let spawner = Arc::new(AfterSpawn(async move { drop(writing) }.boxed().shared()));
-    soon("launch", launch(LaunchOptions { spawner, ..options(&program) })).await.unwrap();
+    with_timeout("launch", launch(LaunchOptions { spawner, ..options(&program) })).await.unwrap();
     let (_writing, program) = being_written("terraform-provider-y");
     let busy = launch(options(&program)).await.err().unwrap().to_string();
     assert!(busy.contains("Text file busy"), "{busy}");
@@ -372,10 +372,10 @@ async fn retries_busy_executable() {
 
 #[tokio::test]
 async fn forwards_logs_and_exits_on_drop() {
-    let log = Arc::new(Logged::default());
+    let log = Arc::new(CapturedLog::default());
     let environment = vec![("TF_LOG".into(), "info".into())];
     let started = LaunchOptions { environment, log: Arc::clone(&log) as Arc<dyn LogSink>, ..options(PROGRAM) };
-    let provider = soon("launch", launch(started)).await.unwrap();
+    let provider = with_timeout("launch", launch(started)).await.unwrap();
     let configured = ConfigureProviderRequest { terraform_version: "1.2.3".to_owned(), ..Default::default() };
     let empty = Value::object([("endpoint", Value::list(Type::object([("url", Type::String)]), []))]);
     let configured = ConfigureProviderRequest { config: empty.into(), ..configured };
@@ -385,7 +385,7 @@ async fn forwards_logs_and_exits_on_drop() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    soon("a line of the log", logged).await;
+    with_timeout("a line of the log", logged).await;
     let id = rustix::process::Pid::from_raw(provider.process_id().unwrap() as i32).unwrap();
     drop(provider);
     let gone = async {
@@ -393,5 +393,5 @@ async fn forwards_logs_and_exits_on_drop() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    soon("its end", gone).await;
+    with_timeout("its end", gone).await;
 }

@@ -3,7 +3,7 @@
 mod connection;
 mod go_client;
 mod launch;
-mod life;
+mod lifecycle;
 mod procedures;
 mod protocol5;
 mod secrets;

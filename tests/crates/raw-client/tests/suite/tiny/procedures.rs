@@ -4,7 +4,9 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_terraform::proto::tfplugin6 as pb;
 use tonic::Code;
 
-use super::support::{ApplyMarker, PROGRAM, Plugin, note, note_type, soon, texts, value, wire};
+use super::support::{
+    ApplyMarker, PROGRAM, Plugin, diagnostic_texts, from_wire, note, note_type, to_wire, with_timeout,
+};
 
 #[tokio::test]
 async fn implements_every_unary_procedure() {
@@ -45,15 +47,18 @@ async fn unknown_type_returns_diagnostics() {
         provider.validate_resource_config(request).await.unwrap().into_inner().diagnostics
     };
     let said = validate("").await;
-    assert_eq!(texts(&said), [("ERROR", "Invalid request", "The request does not specify the resource type.")]);
+    assert_eq!(
+        diagnostic_texts(&said),
+        [("ERROR", "Invalid request", "The request does not specify the resource type.")]
+    );
     let said = validate("tiny_other").await;
     let expected = "This provider has no resource type \"tiny_other\".";
-    assert_eq!(texts(&said), [("ERROR", "Resource type not found", expected)]);
+    assert_eq!(diagnostic_texts(&said), [("ERROR", "Resource type not found", expected)]);
 
     let request = pb::read_data_source::Request { type_name: "tiny_other".to_owned(), ..Default::default() };
     let said = provider.read_data_source(request).await.unwrap().into_inner();
     let expected = "This provider has no data source \"tiny_other\".";
-    assert_eq!(texts(&said.diagnostics), [("ERROR", "Data source not found", expected)]);
+    assert_eq!(diagnostic_texts(&said.diagnostics), [("ERROR", "Data source not found", expected)]);
 }
 
 #[tokio::test]
@@ -83,14 +88,14 @@ async fn plans_and_applies_resource() {
     let proposed = note(path.to_str().unwrap(), "hello");
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
-        proposed_new_state: wire(&proposed),
+        proposed_new_state: to_wire(&proposed),
         prior_private: "kept".into(),
         ..Default::default()
     };
     let planned = provider.plan_resource_change(plan).await.unwrap().into_inner();
-    assert_eq!(texts(&planned.diagnostics), []);
+    assert_eq!(diagnostic_texts(&planned.diagnostics), []);
     assert_eq!(planned.planned_private, "kept");
-    assert_eq!(value(planned.planned_state.clone(), &note_type()), proposed);
+    assert_eq!(from_wire(planned.planned_state.clone(), &note_type()), proposed);
 
     let apply = pb::apply_resource_change::Request {
         type_name: "tiny_note".to_owned(),
@@ -98,8 +103,8 @@ async fn plans_and_applies_resource() {
         ..Default::default()
     };
     let applied = provider.apply_resource_change(apply).await.unwrap().into_inner();
-    assert_eq!(texts(&applied.diagnostics), []);
-    let state = value(applied.new_state.clone(), &note_type());
+    assert_eq!(diagnostic_texts(&applied.diagnostics), []);
+    let state = from_wire(applied.new_state.clone(), &note_type());
     assert_eq!(state.attribute("id").and_then(Value::as_str), path.to_str());
     assert_eq!(std::fs::read_to_string(&path).unwrap(), "hello");
 
@@ -107,7 +112,7 @@ async fn plans_and_applies_resource() {
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
         prior_state: applied.new_state,
-        proposed_new_state: wire(&moved),
+        proposed_new_state: to_wire(&moved),
         ..Default::default()
     };
     let planned = provider.plan_resource_change(plan).await.unwrap().into_inner();
@@ -124,7 +129,7 @@ async fn stop_cancels_apply_and_keeps_state() {
     let mut provider = plugin.provider().await;
     let apply = pb::apply_resource_change::Request {
         type_name: "tiny_slow".to_owned(),
-        planned_state: wire(&note("x", "y")),
+        planned_state: to_wire(&note("x", "y")),
         ..Default::default()
     };
     for round in ["first", "second"] {
@@ -135,9 +140,13 @@ async fn stop_cancels_apply_and_keeps_state() {
         assert!(!running.is_finished(), "{round}");
         let stopped = provider.stop_provider(pb::stop_provider::Request {}).await.unwrap().into_inner();
         assert_eq!(stopped.error, "");
-        let applied = soon("the stopped call", running).await.unwrap().unwrap().into_inner();
-        assert_eq!(texts(&applied.diagnostics), [("ERROR", "Stopped", "The resource exists in part.")], "{round}");
-        let state = value(applied.new_state, &note_type());
+        let applied = with_timeout("the stopped call", running).await.unwrap().unwrap().into_inner();
+        assert_eq!(
+            diagnostic_texts(&applied.diagnostics),
+            [("ERROR", "Stopped", "The resource exists in part.")],
+            "{round}"
+        );
+        let state = from_wire(applied.new_state, &note_type());
         assert_eq!(state.attribute("id").and_then(Value::as_str), Some("half done"));
     }
 }
@@ -147,11 +156,11 @@ async fn functions_return_result_or_error() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let mut call = async |name: &str, argument: &str| {
-        let arguments = wire(&Value::string(argument)).into_iter().collect();
+        let arguments = to_wire(&Value::string(argument)).into_iter().collect();
         let request = pb::call_function::Request { name: name.to_owned(), arguments };
         provider.call_function(request).await.unwrap().into_inner()
     };
-    assert_eq!(value(call("shout", "hé").await.result, &Type::String), Value::string("HÉ"));
+    assert_eq!(from_wire(call("shout", "hé").await.result, &Type::String), Value::string("HÉ"));
     let failed = call("shout", "").await;
     let error = pb::FunctionError { text: "nothing to shout".to_owned(), function_argument: Some(0) };
     assert_eq!((failed.result, failed.error), (None, Some(error)));
@@ -184,11 +193,11 @@ async fn accepts_messages_above_grpc_default_limit() {
     let mut provider = plugin.provider().await;
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
-        proposed_new_state: wire(&note("x", &"x".repeat(20 << 20))),
+        proposed_new_state: to_wire(&note("x", &"x".repeat(20 << 20))),
         ..Default::default()
     };
     let planned = provider.plan_resource_change(plan).await.unwrap().into_inner();
-    assert_eq!(texts(&planned.diagnostics), []);
+    assert_eq!(diagnostic_texts(&planned.diagnostics), []);
     assert!(planned.planned_state.unwrap().msgpack.len() > 20 << 20);
 }
 
@@ -200,9 +209,9 @@ async fn opens_renews_and_closes_ephemeral_resource() {
     let config = Value::object([("for", Value::string("me")), ("token", Value::null(Type::String))]);
     let type_name = || "tiny_token".to_owned();
     let open =
-        pb::open_ephemeral_resource::Request { type_name: type_name(), config: wire(&config), ..Default::default() };
+        pb::open_ephemeral_resource::Request { type_name: type_name(), config: to_wire(&config), ..Default::default() };
     let opened = provider.open_ephemeral_resource(open).await.unwrap().into_inner();
-    assert_eq!(value(opened.result, &ty).attribute("token"), Some(&Value::string("t0ken")));
+    assert_eq!(from_wire(opened.result, &ty).attribute("token"), Some(&Value::string("t0ken")));
     let renew_at = opened.renew_at.unwrap();
     assert_eq!((renew_at.seconds, renew_at.nanos), (1, 500_000_000));
     let renew = pb::renew_ephemeral_resource::Request { type_name: type_name(), private: opened.private.clone() };

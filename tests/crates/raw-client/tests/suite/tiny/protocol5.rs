@@ -7,7 +7,9 @@ use futures::TryStreamExt as _;
 use tonic::Code;
 use tonic::transport::Channel;
 
-use super::support::{ApplyMarker, PROGRAM, Plugin, note, note_type, soon, texts, value, wire};
+use super::support::{
+    ApplyMarker, PROGRAM, Plugin, diagnostic_texts, from_wire, note, note_type, to_wire, with_timeout,
+};
 
 /// The plugin as a host starts it that speaks protocol 5 only.
 async fn start() -> (Plugin, ProviderClient<Channel>) {
@@ -66,7 +68,7 @@ async fn implements_every_procedure() {
 async fn schema_and_metadata_omit_state_stores() {
     let (_plugin, mut provider) = start().await;
     let schema = provider.get_schema(pb::get_provider_schema::Request {}).await.unwrap().into_inner();
-    assert_eq!(texts(&schema.diagnostics), []);
+    assert_eq!(diagnostic_texts(&schema.diagnostics), []);
     let again = provider.get_schema(pb::get_provider_schema::Request {}).await.unwrap().into_inner();
     assert_eq!(schema, again);
     let endpoint = &schema.provider.as_ref().unwrap().block.as_ref().unwrap().block_types[0];
@@ -86,20 +88,20 @@ async fn plans_and_applies_resource() {
     let proposed = note(path.to_str().unwrap(), "hello");
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
-        proposed_new_state: wire(&proposed),
+        proposed_new_state: to_wire(&proposed),
         prior_private: "kept".into(),
         ..Default::default()
     };
     let planned = provider.plan_resource_change(plan).await.unwrap().into_inner();
-    assert_eq!((texts(&planned.diagnostics), &planned.planned_private[..]), (vec![], &b"kept"[..]));
+    assert_eq!((diagnostic_texts(&planned.diagnostics), &planned.planned_private[..]), (vec![], &b"kept"[..]));
     let apply = pb::apply_resource_change::Request {
         type_name: "tiny_note".to_owned(),
         planned_state: planned.planned_state,
         ..Default::default()
     };
     let applied = provider.apply_resource_change(apply).await.unwrap().into_inner();
-    assert_eq!(texts(&applied.diagnostics), []);
-    let id = value(applied.new_state, &note_type());
+    assert_eq!(diagnostic_texts(&applied.diagnostics), []);
+    let id = from_wire(applied.new_state, &note_type());
     assert_eq!(id.attribute("id").and_then(Value::as_str), path.to_str());
     assert_eq!(std::fs::read_to_string(&path).unwrap(), "hello");
 }
@@ -108,10 +110,10 @@ async fn plans_and_applies_resource() {
 async fn prepare_config_returns_input_unchanged() {
     let (_plugin, mut provider) = start().await;
     let endpoints = Value::null(Type::list(Type::object([("url", Type::String)])));
-    let config = wire(&Value::object([("endpoint", endpoints)]));
+    let config = to_wire(&Value::object([("endpoint", endpoints)]));
     let request = pb::validate_provider_config::Request { config: config.clone() };
     let prepared = provider.prepare_provider_config(request).await.unwrap().into_inner();
-    assert_eq!((prepared.prepared_config, texts(&prepared.diagnostics)), (config, vec![]));
+    assert_eq!((prepared.prepared_config, diagnostic_texts(&prepared.diagnostics)), (config, vec![]));
 }
 
 #[tokio::test]
@@ -121,7 +123,7 @@ async fn stop_cancels_running_calls() {
     let mut provider = ProviderClient::new(plugin.connect().await);
     let apply = pb::apply_resource_change::Request {
         type_name: "tiny_slow".to_owned(),
-        planned_state: wire(&note("x", "y")),
+        planned_state: to_wire(&note("x", "y")),
         ..Default::default()
     };
     let mut other = provider.clone();
@@ -129,8 +131,8 @@ async fn stop_cancels_running_calls() {
     // The call must have arrived before the stop does.
     marker.wait().await;
     provider.stop(pb::stop_provider::Request {}).await.unwrap();
-    let applied = soon("the stopped call", running).await.unwrap().unwrap().into_inner();
-    assert_eq!(texts(&applied.diagnostics), [("ERROR", "Stopped", "The resource exists in part.")]);
+    let applied = with_timeout("the stopped call", running).await.unwrap().unwrap().into_inner();
+    assert_eq!(diagnostic_texts(&applied.diagnostics), [("ERROR", "Stopped", "The resource exists in part.")]);
 }
 
 #[tokio::test]

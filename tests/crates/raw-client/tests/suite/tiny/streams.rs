@@ -5,7 +5,7 @@ use denobridge_terraform::proto::tfplugin6 as pb;
 use futures::TryStreamExt as _;
 use pb::invoke_action::event::Type as Event;
 
-use super::support::{PROGRAM, Plugin, note_type, texts, value};
+use super::support::{PROGRAM, Plugin, diagnostic_texts, from_wire, note_type};
 
 #[tokio::test]
 async fn list_returns_identities_and_optional_objects() {
@@ -22,8 +22,8 @@ async fn list_returns_identities_and_optional_objects() {
         assert_eq!(events.len(), 1);
         let identity = events[0].identity.clone().unwrap().identity_data;
         let expected = Value::object([("path", Value::string("a.txt"))]);
-        assert_eq!(value(identity, &Type::object([("path", Type::String)])), expected);
-        let object = events[0].resource_object.clone().map(|object| value(Some(object), &note_type()));
+        assert_eq!(from_wire(identity, &Type::object([("path", Type::String)])), expected);
+        let object = events[0].resource_object.clone().map(|object| from_wire(Some(object), &note_type()));
         let id = object.as_ref().and_then(|object| object.attribute("id")).and_then(Value::as_str);
         assert_eq!(id, include_resource_object.then_some("a.txt"));
     }
@@ -57,7 +57,10 @@ async fn action_reports_progress_and_always_completes() {
     assert!(said[0].detail.ends_with("Panic message: the bell broke"));
     let (progress, said) = invoke(&plugin, "tiny_other").await;
     assert_eq!(progress, Vec::<String>::new());
-    assert_eq!(texts(&said), [("ERROR", "Action type not found", "This provider has no action type \"tiny_other\".")]);
+    assert_eq!(
+        diagnostic_texts(&said),
+        [("ERROR", "Action type not found", "This provider has no action type \"tiny_other\".")]
+    );
 }
 
 #[tokio::test]
@@ -75,7 +78,7 @@ async fn writes_and_reads_chunked_state() {
     let meta = pb::RequestChunkMeta { type_name, state_id };
     let chunks = futures::stream::iter([chunk("abc", 0, Some(meta)), chunk("def", 3, None)]);
     let written = provider.write_state_bytes(chunks).await.unwrap().into_inner();
-    assert_eq!(texts(&written.diagnostics), []);
+    assert_eq!(diagnostic_texts(&written.diagnostics), []);
 
     let (type_name, state_id) = names();
     let stored =
@@ -91,5 +94,5 @@ async fn writes_and_reads_chunked_state() {
 
     let read = pb::read_state_bytes::Request { type_name, state_id: "other".to_owned() };
     let chunks: Vec<_> = provider.read_state_bytes(read).await.unwrap().into_inner().try_collect().await.unwrap();
-    assert_eq!(texts(&chunks[0].diagnostics), [("ERROR", "No such state", "other")]);
+    assert_eq!(diagnostic_texts(&chunks[0].diagnostics), [("ERROR", "No such state", "other")]);
 }

@@ -4,7 +4,9 @@ use std::path::Path;
 use std::process::Stdio;
 
 use denobridge_core::cty::{Type, Value};
-pub use denobridge_raw_client::{COOKIE, ClientCertificate, LIMIT, Plugin, client, soon, texts, value, wire};
+pub use denobridge_raw_client::{
+    ClientCertificate, MAGIC_COOKIE, Plugin, TIMEOUT, client, diagnostic_texts, from_wire, to_wire, with_timeout,
+};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
@@ -22,7 +24,7 @@ pub async fn start_debug(folder: &Path) -> (Child, String) {
         .unwrap();
     let mut lines = BufReader::new(server.stdout.take().unwrap()).lines();
     loop {
-        let line = soon("the instructions", lines.next_line()).await.unwrap().expect("the instructions");
+        let line = with_timeout("the instructions", lines.next_line()).await.unwrap().expect("the instructions");
         if let Some(setting) = line.trim().strip_prefix("TF_REATTACH_PROVIDERS='") {
             return (server, setting.trim_end_matches('\'').to_owned());
         }
@@ -46,13 +48,13 @@ impl ApplyMarker {
 
     /// Waits for the next apply to start.
     pub async fn wait(&self) {
-        take_file(&self.0).await;
+        wait_and_remove_file(&self.0).await;
     }
 }
 
 /// Waits for a file to appear, and removes it.
-pub async fn take_file(path: &Path) {
-    soon("the marker file", async {
+pub async fn wait_and_remove_file(path: &Path) {
+    with_timeout("the marker file", async {
         while std::fs::remove_file(path).is_err() {
             tokio::time::sleep(std::time::Duration::from_millis(5)).await;
         }

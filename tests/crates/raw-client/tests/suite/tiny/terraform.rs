@@ -15,12 +15,12 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
 use super::launch::options;
-use super::support::{ApplyMarker, PROGRAM, soon, start_debug};
+use super::support::{ApplyMarker, PROGRAM, start_debug, with_timeout};
 
-const NEEDED: &str = "Terraform is not installed: run `cargo xtask tools`";
+const NOT_INSTALLED_MESSAGE: &str = "Terraform is not installed: run `cargo xtask tools`";
 
 /// The pinned Terraform, used unless `DENOBRIDGE_TEST_TERRAFORM` names another.
-const PINNED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../.tools/bin/terraform");
+const PINNED_TERRAFORM: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../.tools/bin/terraform");
 
 /// A root module in a folder of its own.
 struct Module {
@@ -58,13 +58,14 @@ impl Module {
     /// Runs terraform; the exit code and all output.
     async fn run(&self, arguments: &[&str]) -> (Option<i32>, String) {
         let mut command = self.command(arguments);
-        let output = soon("terraform", command.output()).await.expect(NEEDED);
+        let output = with_timeout("terraform", command.output()).await.expect(NOT_INSTALLED_MESSAGE);
         let text = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
         (output.status.code(), text)
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(std::env::var_os("DENOBRIDGE_TEST_TERRAFORM").unwrap_or_else(|| PINNED.into()));
+        let mut command =
+            Command::new(std::env::var_os("DENOBRIDGE_TEST_TERRAFORM").unwrap_or_else(|| PINNED_TERRAFORM.into()));
         command
             .args(arguments)
             .arg("-no-color")
@@ -77,14 +78,14 @@ impl Module {
         command
     }
 
-    async fn succeeds(&self, arguments: &[&str]) -> String {
+    async fn run_success(&self, arguments: &[&str]) -> String {
         let (code, text) = self.run(arguments).await;
         assert_eq!(code, Some(0), "terraform {arguments:?}:\n{text}");
         text
     }
 
     async fn apply(&self) -> String {
-        self.succeeds(&["apply", "-auto-approve", "-input=false"]).await
+        self.run_success(&["apply", "-auto-approve", "-input=false"]).await
     }
 
     /// Whether a plan has changes.
@@ -132,7 +133,7 @@ async fn runs_full_resource_lifecycle() {
     assert!(text.contains("# forces replacement") && text.contains("1 added, 0 changed, 1 destroyed"), "{text}");
     assert_eq!((module.content("a.txt"), module.content("b.txt").as_deref()), (None, Some("two")));
 
-    module.succeeds(&["destroy", "-auto-approve", "-input=false"]).await;
+    module.run_success(&["destroy", "-auto-approve", "-input=false"]).await;
     assert_eq!(module.content("b.txt"), None);
     assert_eq!(module.state()["resources"], Json::Array(vec![]));
 }
@@ -143,7 +144,7 @@ async fn functions_data_sources_and_imports_work_together() {
         + "data \"tiny_length\" \"l\" { text = tiny_note.a.text }\noutput \"length\" { value = data.tiny_length.l.length }\n";
     let module = Module::new(&body);
     std::fs::write(module.path("a.txt"), "HÉ").unwrap();
-    module.succeeds(&["import", "-input=false", "tiny_note.a", "a.txt"]).await;
+    module.run_success(&["import", "-input=false", "tiny_note.a", "a.txt"]).await;
     let text = module.apply().await;
     assert!(text.contains("0 added, 0 changed, 0 destroyed"), "{text}");
     assert_eq!(module.state()["outputs"]["length"]["value"], 2);
@@ -166,9 +167,10 @@ async fn ctrl_c_stops_apply_and_keeps_state() {
     let marker = ApplyMarker::new();
     command.envs([marker.variable()]);
     // A group of its own, to which the interrupt goes as from a terminal: to terraform and the plugin alike.
-    let mut terraform = command.process_group(0).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect(NEEDED);
+    let mut terraform =
+        command.process_group(0).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect(NOT_INSTALLED_MESSAGE);
     let mut lines = BufReader::new(terraform.stdout.take().unwrap()).lines();
-    while let Some(line) = soon("the creation", lines.next_line()).await.unwrap() {
+    while let Some(line) = with_timeout("the creation", lines.next_line()).await.unwrap() {
         if line.contains("tiny_slow.a: Creating...") {
             break;
         }
@@ -178,7 +180,7 @@ async fn ctrl_c_stops_apply_and_keeps_state() {
     let group = Pid::from_raw(i32::try_from(terraform.id().unwrap()).unwrap()).unwrap();
     kill_process_group(group, Signal::INT).unwrap();
     let drained = tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
-    let output = soon("the end", terraform.wait_with_output()).await.unwrap();
+    let output = with_timeout("the end", terraform.wait_with_output()).await.unwrap();
     drained.await.unwrap();
     let text = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{text}");
@@ -228,12 +230,12 @@ async fn reattaches_to_running_provider() {
     module.apply().await;
     assert_eq!(module.content("a.txt").as_deref(), Some("one"));
     assert!(!module.has_changes().await);
-    module.succeeds(&["destroy", "-auto-approve", "-input=false"]).await;
+    module.run_success(&["destroy", "-auto-approve", "-input=false"]).await;
     assert_eq!(module.content("a.txt"), None);
 
     let process = i32::try_from(server.id().unwrap()).unwrap();
     kill_process(Pid::from_raw(process).unwrap(), Signal::INT).unwrap();
-    assert_eq!(soon("the end", server.wait()).await.unwrap().code(), Some(0));
+    assert_eq!(with_timeout("the end", server.wait()).await.unwrap().code(), Some(0));
     assert!(!Path::new(&socket).exists());
 }
 
@@ -258,7 +260,7 @@ async fn runs_full_lifecycle_over_protocol_5() {
     module.write(&note("b.txt", "\"two\""));
     let text = module.apply().await;
     assert!(text.contains("# forces replacement") && text.contains("1 added, 0 changed, 1 destroyed"), "{text}");
-    module.succeeds(&["destroy", "-auto-approve", "-input=false"]).await;
+    module.run_success(&["destroy", "-auto-approve", "-input=false"]).await;
     assert_eq!((module.content("a.txt"), module.content("b.txt")), (None, None));
 }
 
@@ -266,7 +268,7 @@ async fn runs_full_lifecycle_over_protocol_5() {
 async fn reports_features_unsupported_by_protocol_5() {
     let mut module = Module::new(&note("a.txt", "\"one\""));
     module.variables.push(("TINY_NESTED".to_owned(), "1".to_owned()));
-    module.succeeds(&["plan", "-input=false"]).await;
+    module.run_success(&["plan", "-input=false"]).await;
     module.variables.push(("TINY_PROTOCOL".to_owned(), "5".to_owned()));
     let (code, text) = module.run(&["plan", "-input=false"]).await;
     let text = text.split_whitespace().filter(|word| *word != "│").collect::<Vec<_>>().join(" ");
@@ -286,7 +288,7 @@ async fn provider_log_appears_in_json_log() {
     let lines = std::fs::read_to_string(log).unwrap();
     let mut lines = lines.lines().filter_map(|line| serde_json::from_str::<Json>(line).ok());
     let line = lines.find(|line| line["@message"] == "configured").expect("the provider's line");
-    let host: Json = serde_json::from_str(&module.succeeds(&["version", "-json"]).await).unwrap();
+    let host: Json = serde_json::from_str(&module.run_success(&["version", "-json"]).await).unwrap();
     assert_eq!((&line["@level"], &line["version"]), (&"info".into(), &host["terraform_version"]), "{line}");
     assert!(line["@module"].as_str().unwrap().ends_with("tiny"), "{line}");
 }
@@ -297,14 +299,14 @@ async fn uses_installed_dev_override() {
     let module = Module::without_overrides(&note("a.txt", "\"one\""));
     let mut install = Command::new(PROGRAM);
     install.arg("--install").env("TF_CLI_CONFIG_FILE", module.path("terraformrc"));
-    let output = soon("the installation", install.output()).await.unwrap();
+    let output = with_timeout("the installation", install.output()).await.unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = module.apply().await;
     assert!(text.contains("Provider development overrides are in effect"), "{text}");
     assert_eq!(module.content("a.txt").as_deref(), Some("one"));
 
     std::fs::write(module.path("terraformrc"), "disable_checkpoint = true\n").unwrap();
-    let output = soon("the installation", install.output()).await.unwrap();
+    let output = with_timeout("the installation", install.output()).await.unwrap();
     assert_eq!(output.status.code(), Some(1));
     assert!(String::from_utf8_lossy(&output.stderr).contains("contains other settings"));
     assert_eq!(module.content("terraformrc").as_deref(), Some("disable_checkpoint = true\n"));
@@ -314,7 +316,7 @@ async fn uses_installed_dev_override() {
 #[tokio::test]
 async fn block_count_errors_match_framework_validation() {
     let environment = vec![("TINY_NESTED".into(), "1".into())];
-    let provider = soon("launch", launch(LaunchOptions { environment, ..options(PROGRAM) })).await.unwrap();
+    let provider = with_timeout("launch", launch(LaunchOptions { environment, ..options(PROGRAM) })).await.unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap().schema;
     provider.shutdown().await;
     let block = &schema.resources["tiny_folder"].block;

@@ -11,7 +11,7 @@ use denobridge_integrations::Integrated;
 use denobridge_integrations::redaction::SHORTEST;
 use futures::StreamExt as _;
 
-use crate::hooks::bed::Bed;
+use crate::hooks::fixture::Fixture;
 
 pub const TYPE: &str = "echo_thing";
 
@@ -34,9 +34,9 @@ pub fn object(name: &str, value: Value) -> Value {
     Value::object(nulls).with_attribute(name, value)
 }
 
-struct Echo(String);
+struct EchoProvider(String);
 
-impl Echo {
+impl EchoProvider {
     fn key(&self) -> &str {
         if self.0.len() < SHORTEST { "key" } else { &self.0 }
     }
@@ -58,7 +58,7 @@ impl Echo {
 }
 
 #[async_trait]
-impl Provider for Echo {
+impl Provider for EchoProvider {
     async fn get_provider_schema(
         &self,
         _: &Call,
@@ -138,8 +138,8 @@ impl Provider for Echo {
 }
 
 /// A provider that repeats `text`, behind the hooks of `bed`.
-pub fn provider(bed: &Bed, text: &str) -> impl Provider {
-    Layered(Integrated::new(Arc::new(Echo(text.to_owned())), Arc::clone(&bed.hooks)))
+pub fn provider(bed: &Fixture, text: &str) -> impl Provider {
+    Layered(Integrated::new(Arc::new(EchoProvider(text.to_owned())), Arc::clone(&bed.hooks)))
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -155,7 +155,7 @@ pub enum Procedure {
 
 impl Procedure {
     /// The procedures that have a hook before and after them.
-    pub const HOOKED: [Self; 6] = [Self::Refresh, Self::Plan, Self::Read, Self::Apply, Self::Invoke, Self::Open];
+    pub const WITH_HOOKS: [Self; 6] = [Self::Refresh, Self::Plan, Self::Read, Self::Apply, Self::Invoke, Self::Open];
 
     pub async fn call(self, provider: &impl Provider, call: &Call, value: &Value) {
         let (type_name, config) = (TYPE.into(), DynamicValue::from(value.clone()));

@@ -9,21 +9,21 @@ use denobridge_integrations::configuration::Values;
 use denobridge_integrations::protocol::HostKind;
 use serde_json::{Value as Json, json};
 
-use crate::hooks::bed::{ADDRESS, Bed, new};
-use crate::hooks::wrapper::{Around, OTHER};
-use crate::support::Fake;
+use crate::hooks::fixture::{ADDRESS, Fixture, new};
+use crate::hooks::supervisor::{OTHER_PROVIDER, SupervisedRun};
+use crate::support::FakeIntegration;
 use echo::{Procedure, object};
 
 const KEY: &str = "-----BEGIN KEY-----\nMIIcanary0123456789\n-----END KEY-----\n";
 
 /// The events, the log and every report file.
-fn outputs(fake: &Fake, bed: &Bed) -> String {
+fn outputs(fake: &FakeIntegration, bed: &Fixture) -> String {
     let reports = std::fs::read_dir(bed.folder.path().join("report")).unwrap().map(|entry| entry.unwrap().path());
-    let files = reports.chain([fake.record()]).map(|path| std::fs::read_to_string(path).unwrap());
+    let files = reports.chain([fake.record_path()]).map(|path| std::fs::read_to_string(path).unwrap());
     files.chain(fake.log.lines()).collect::<Vec<_>>().join("\n")
 }
 
-fn last_event(fake: &Fake, hook: &str) -> Json {
+fn last_event(fake: &FakeIntegration, hook: &str) -> Json {
     fake.received().into_iter().rfind(|line| line["method"] == hook).unwrap()["params"].take()
 }
 
@@ -33,10 +33,11 @@ fn props(name: &str, value: Value) -> Value {
 
 #[tokio::test]
 async fn redacts_secrets_across_providers() {
-    for source in Procedure::HOOKED.into_iter().chain([Procedure::Configure]) {
-        let fake = Fake::new(json!({}));
-        let run = Around::new(&[&fake], "terraform apply").await;
-        let [owner, running, later] = [ADDRESS, OTHER, OTHER].map(|address| run.process(address, HostKind::Terraform));
+    for source in Procedure::WITH_HOOKS.into_iter().chain([Procedure::Configure]) {
+        let fake = FakeIntegration::new(json!({}));
+        let run = SupervisedRun::new(&[&fake], "terraform apply").await;
+        let [owner, running, later] =
+            [ADDRESS, OTHER_PROVIDER, OTHER_PROVIDER].map(|address| run.process(address, HostKind::Terraform));
         running.plan(None, Some(new("first"))).await;
         // An ephemeral result is secret without being declared.
         let password = if matches!(source, Procedure::Open) { "" } else { KEY };
@@ -54,8 +55,8 @@ async fn redacts_secrets_across_providers() {
 
 #[tokio::test]
 async fn loads_state_secrets_before_provider_starts() {
-    let fake = Fake::new(json!({}));
-    let run = Around::new(&[&fake], "terraform plan").await;
+    let fake = FakeIntegration::new(json!({}));
+    let run = SupervisedRun::new(&[&fake], "terraform plan").await;
     let instance = json!({
         "attributes": {"props": {"value": {"keys": ["ordinary", KEY]}, "type": ["map", ["list", "string"]]}},
         "sensitive_attributes": [[
@@ -78,11 +79,11 @@ async fn loads_state_secrets_before_provider_starts() {
 
 #[tokio::test]
 async fn responses_preserve_marks_on_unmatchable_values() {
-    let mut fake = Fake::new(json!({}));
+    let mut fake = FakeIntegration::new(json!({}));
     fake.integration.values = Values::Full;
-    let bed = Bed::new(&[&fake]);
+    let bed = Fixture::new(&[&fake]);
     let value = props("flag", Value::bool(true).with_marks(Marks::SECRET));
-    for procedure in Procedure::HOOKED {
+    for procedure in Procedure::WITH_HOOKS {
         procedure.call(&echo::provider(&bed, "id-1"), &Call::new(), &value).await;
     }
     bed.finish().await;
@@ -92,8 +93,10 @@ async fn responses_preserve_marks_on_unmatchable_values() {
 
 #[tokio::test]
 async fn short_and_guessed_secrets_stay_scoped() {
-    let fake = Fake::new(json!({"post_plan_resource": {"result": {"status": "warn", "message": "no public-read"}}}));
-    let run = Around::new(&[&fake], "terraform apply").await;
+    let fake = FakeIntegration::new(
+        json!({"post_plan_resource": {"result": {"status": "warn", "message": "no public-read"}}}),
+    );
+    let run = SupervisedRun::new(&[&fake], "terraform apply").await;
     let bed = run.process(ADDRESS, HostKind::Terraform);
     let sources = [
         props("token_scope", Value::string("public")),
@@ -119,8 +122,8 @@ async fn short_and_guessed_secrets_stay_scoped() {
 
 #[tokio::test]
 async fn preserves_attribute_names_and_similar_values() {
-    let fake = Fake::new(json!({}));
-    let bed = Bed::new(&[&fake]);
+    let fake = FakeIntegration::new(json!({}));
+    let bed = Fixture::new(&[&fake]);
     let secrets = Value::tuple(["copies", "source", "key", "0"].map(Value::string));
     let value = props("source_range", Value::string("0.0.0.0/0")).with_attribute("password", secrets);
     Procedure::Plan.call(&echo::provider(&bed, "id-1"), &Call::new(), &value).await;

@@ -12,9 +12,9 @@ use serde_json::json;
 
 use super::echo::{self, Procedure, object};
 use super::outputs;
-use crate::hooks::bed::{ADDRESS, Bed, asked};
-use crate::hooks::wrapper::Around;
-use crate::support::Fake;
+use crate::hooks::fixture::{ADDRESS, Fixture, received_hooks};
+use crate::hooks::supervisor::SupervisedRun;
+use crate::support::FakeIntegration;
 
 /// The first character of every secret. Nothing else contains it, so even a one-byte leak is detected.
 const CANARY: char = '^';
@@ -23,17 +23,17 @@ const CANARY: char = '^';
 const POSITIONS: [fn(Value) -> Value; 10] = [
     |secret| object("password", secret),
     |secret| object("password_wo", Value::tuple([secret])),
-    |secret| object("id", marked(secret)),
-    |secret| object("name", marked(secret)),
-    |secret| object("props", Value::object([("name", marked(secret))])),
-    |secret| object("props", marked(Value::object([("path", secret)]))),
-    |secret| object("props", Value::list(Type::String, [Value::string("first"), marked(secret)])),
-    |secret| object("props", Value::set(Type::String, [marked(secret)])),
-    |secret| object("props", Value::map(Type::String, [("pin", marked(secret))])),
+    |secret| object("id", mark_sensitive(secret)),
+    |secret| object("name", mark_sensitive(secret)),
+    |secret| object("props", Value::object([("name", mark_sensitive(secret))])),
+    |secret| object("props", mark_sensitive(Value::object([("path", secret)]))),
+    |secret| object("props", Value::list(Type::String, [Value::string("first"), mark_sensitive(secret)])),
+    |secret| object("props", Value::set(Type::String, [mark_sensitive(secret)])),
+    |secret| object("props", Value::map(Type::String, [("pin", mark_sensitive(secret))])),
     |secret| object("props", Value::tuple([Value::object([("deep", secret.with_marks(Marks::SENSITIVE))])])),
 ];
 
-fn marked(value: Value) -> Value {
+fn mark_sensitive(value: Value) -> Value {
     value.with_marks(Marks::SECRET)
 }
 
@@ -61,19 +61,24 @@ async fn redacts_every_length_position_and_hook() {
     for (position, place) in POSITIONS.iter().enumerate() {
         for secret in secrets(&mut runner) {
             let quote = json!({"status": "pass", "message": format!("saw {secret}"), "metadata": {"saw": secret}});
-            let fake = Fake::new(json!({"post_plan_resource": {"result": quote}}));
-            let run = if position % 2 == 0 { Some(Around::new(&[&fake], "terraform apply").await) } else { None };
-            let bed = run.as_ref().map_or_else(|| Bed::new(&[&fake]), |run| run.process(ADDRESS, HostKind::Terraform));
+            let fake = FakeIntegration::new(json!({"post_plan_resource": {"result": quote}}));
+            let run =
+                if position % 2 == 0 { Some(SupervisedRun::new(&[&fake], "terraform apply").await) } else { None };
+            let bed =
+                run.as_ref().map_or_else(|| Fixture::new(&[&fake]), |run| run.process(ADDRESS, HostKind::Terraform));
             let call = Call::new().with_log(Arc::clone(&fake.log) as _);
             let provider = echo::provider(&bed, &secret);
-            for procedure in Procedure::HOOKED {
+            for procedure in Procedure::WITH_HOOKS {
                 procedure.call(&provider, &call, &place(Value::string(&secret))).await;
             }
             bed.finish().await;
             if let Some(run) = run {
                 run.wrapper.finish().await;
             }
-            assert_eq!(asked(&fake).iter().filter(|hook| hook.starts_with("post_")).count(), Procedure::HOOKED.len());
+            assert_eq!(
+                received_hooks(&fake).iter().filter(|hook| hook.starts_with("post_")).count(),
+                Procedure::WITH_HOOKS.len()
+            );
             assert_redacted(&outputs(&fake, &bed), &secret, &format!("position {position}"));
         }
     }
@@ -92,8 +97,8 @@ async fn redacts_output_before_truncation() {
             json!({"stderr": format!("{}\n{}", across(300), across(16 << 10)), "die": 1}),
         ];
         for (index, behaviour) in behaviours.into_iter().enumerate() {
-            let fake = Fake::new(json!({"post_plan_resource": behaviour}));
-            let bed = Bed::new(&[&fake]);
+            let fake = FakeIntegration::new(json!({"post_plan_resource": behaviour}));
+            let bed = Fixture::new(&[&fake]);
             let call = Call::new().with_log(Arc::clone(&fake.log) as _);
             let value = object("password", Value::string(&secret)).with_attribute("name", Value::string(across(80)));
             Procedure::Plan.call(&echo::provider(&bed, &secret), &call, &value).await;

@@ -1,0 +1,161 @@
+//! Decides when to start more processes. It uses no clock or IO, so it can be tested directly.
+//!
+//! Startup costs tens of milliseconds of CPU and tens of megabytes, so the pool grows only if the queue is:
+//! - *stalled*: no process has become free for one startup time; or
+//! - *slow*: draining it at the current rate would take several startup times.
+//!
+//! A call must also have waited one startup time since the last process became ready. The pool then doubles. Many slow
+//! calls get their processes quickly, while a slow first call wastes one process rather than fifteen.
+
+use std::time::{Duration, Instant};
+
+/// Shorter startup times are unreliable, and shorter waits are negligible.
+const MIN_STARTUP_TIME: Duration = Duration::from_millis(50);
+/// The assumed startup time before the first measurement.
+const DEFAULT_STARTUP_TIME: Duration = Duration::from_millis(250);
+/// A queue is slow if draining it would take this many startup times.
+const SLOW_QUEUE_FACTOR: u32 = 4;
+
+/// Timing statistics for one script.
+#[derive(Debug)]
+pub(super) struct ScalingStats {
+    start: Option<Duration>,
+    /// The moving average of the time between completions while calls are queued.
+    interval: Duration,
+    last_free: Instant,
+    last_start: Instant,
+}
+
+/// A snapshot of the queue and the processes.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct LoadSnapshot {
+    pub(super) waiting: usize,
+    pub(super) longest_wait: Duration,
+    pub(super) processes: usize,
+    pub(super) starting: usize,
+    pub(super) most_processes: usize,
+}
+
+impl ScalingStats {
+    pub(super) fn new(now: Instant) -> Self {
+        Self { start: None, interval: Duration::ZERO, last_free: now, last_start: now }
+    }
+
+    /// The estimated startup time.
+    pub(super) fn startup_time(&self) -> Duration {
+        self.start.unwrap_or(DEFAULT_STARTUP_TIME).max(MIN_STARTUP_TIME)
+    }
+
+    /// Records that a process became ready.
+    pub(super) fn record_startup(&mut self, took: Duration, now: Instant) {
+        self.start = Some(self.start.map_or(took, |start| (start * 3 + took) / 4));
+        self.last_free = now;
+        self.last_start = now;
+    }
+
+    /// Records that a call finished.
+    pub(super) fn record_completion(&mut self, calls_wait: bool, now: Instant) {
+        if calls_wait {
+            self.interval = (self.interval * 3 + now.duration_since(self.last_free)) / 4;
+        }
+        self.last_free = now;
+    }
+
+    /// How many processes to start now.
+    pub(super) fn processes_to_start(&self, situation: LoadSnapshot, now: Instant) -> usize {
+        let LoadSnapshot { waiting, longest_wait, processes, starting, most_processes } = situation;
+        let capacity = most_processes.saturating_sub(processes + starting);
+        if waiting == 0 || starting > 0 || capacity == 0 {
+            return 0;
+        }
+        if processes == 0 {
+            return 1;
+        }
+        let start = self.startup_time();
+        // Time spent waiting for startup does not predict call duration.
+        if longest_wait.min(now.duration_since(self.last_start)) < start {
+            return 0;
+        }
+        let stalled = now.duration_since(self.last_free) >= start;
+        let left = self.interval.saturating_mul(u32::try_from(waiting).unwrap_or(u32::MAX));
+        if stalled || left > start * SLOW_QUEUE_FACTOR { processes.min(waiting).min(capacity) } else { 0 }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MS: Duration = Duration::from_millis(1);
+
+    /// Runs calls that take `call` each, all there at the start, and returns the most processes and the time at the end.
+    fn simulate(calls: usize, call: Duration, start: Duration) -> (usize, Duration) {
+        let zero = Instant::now();
+        let mut pace = ScalingStats::new(zero);
+        let (mut waiting, mut ends, mut ready): (usize, Vec<Duration>, Vec<Duration>) = (calls, vec![], vec![]);
+        let mut processes = 0;
+        for step in 0..1_000_000 {
+            let time = MS * step / 10;
+            let now = zero + time;
+            let mut free = 0;
+            ready.retain(|at| {
+                let done = *at <= time;
+                if done {
+                    pace.record_startup(start, now);
+                    processes += 1;
+                    free += 1;
+                }
+                !done
+            });
+            ends.retain(|at| {
+                let done = *at <= time;
+                if done {
+                    pace.record_completion(waiting > 0, now);
+                    free += 1;
+                }
+                !done
+            });
+            free += processes - free - ends.len();
+            for _ in 0..free.min(waiting) {
+                waiting -= 1;
+                ends.push(time + call);
+            }
+            if waiting == 0 && ends.is_empty() {
+                return (processes + ready.len(), time);
+            }
+            let situation =
+                LoadSnapshot { waiting, longest_wait: time, processes, starting: ready.len(), most_processes: 16 };
+            ready.extend(vec![time + start; pace.processes_to_start(situation, now)]);
+        }
+        panic!("never ended");
+    }
+
+    #[test]
+    fn many_quick_calls_need_one_process() {
+        assert_eq!(simulate(200, MS, MS * 60).0, 1);
+        assert_eq!(simulate(10, MS * 5, MS * 60).0, 1);
+    }
+
+    #[test]
+    fn slow_calls_run_in_parallel() {
+        let (processes, time) = simulate(10, MS * 2000, MS * 60);
+        assert_eq!(processes, 10);
+        assert!(time < MS * 3000, "{time:?}");
+    }
+
+    #[test]
+    fn long_queue_adds_processes() {
+        let (processes, time) = simulate(200, MS * 40, MS * 60);
+        assert!((4..=16).contains(&processes), "{processes}");
+        assert!(time < MS * 2500, "{time:?}");
+    }
+
+    #[test]
+    fn respects_limit_and_empty_queue() {
+        assert_eq!(simulate(1000, MS * 500, MS * 60).0, 16);
+        let pace = ScalingStats::new(Instant::now());
+        let idle =
+            LoadSnapshot { waiting: 0, longest_wait: Duration::ZERO, processes: 0, starting: 0, most_processes: 16 };
+        assert_eq!(pace.processes_to_start(idle, Instant::now()), 0);
+    }
+}

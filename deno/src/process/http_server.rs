@@ -1,0 +1,121 @@
+//! Runs an HTTP script under `deno serve`.
+
+use super::shared::Shared;
+use super::{CallOptions, Capabilities, Channel, LaunchSpec, Process};
+use crate::error::ScriptErrorKind;
+use crate::http::{Endpoint, Health};
+use crate::limits::Limits;
+use crate::log::LogLevel;
+use crate::script_log::ScriptLog;
+use denobridge_process::children::Watcher;
+use serde_json::Value;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// The health check interval, which matches other hosts of the contract.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long to wait for the exit status after a connection error, which usually means that the process exited.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
+
+impl Process {
+    /// Starts `deno serve` and waits until `/health` succeeds.
+    pub(crate) async fn serve(
+        launch: LaunchSpec,
+        limits: &Limits,
+        log: ScriptLog,
+        watcher: Arc<Watcher>,
+    ) -> Result<Self, ScriptErrorKind> {
+        let began = Instant::now();
+        let shared = super::spawn(&launch, limits, log, watcher, false).await?;
+        let starting = tokio::select! {
+            biased;
+            served = wait_for_server(&shared, limits.message_bytes) => served,
+            exit = shared.wait_for_exit() => Err(match shared.close_reason() {
+                ScriptErrorKind::Ended { output, .. } => ScriptErrorKind::EndedAtStart { exit, output },
+                other => other,
+            }),
+            () = tokio::time::sleep(limits.start) => {
+                Err(ScriptErrorKind::StartTimeout { limit: limits.start, output: shared.output() })
+            }
+        };
+        let configured = match starting {
+            Ok((endpoint, announced)) => {
+                let start_time = began.elapsed();
+                let serves = format!("listening on {} after {start_time:?}", endpoint.address());
+                shared.log.log_lifecycle(LogLevel::Debug, &serves);
+                let channel = Channel::Http { endpoint, longest: limits.message_bytes };
+                let process = Self::new(&launch, Arc::clone(&shared), channel, announced, start_time);
+                process.configure(announced, &launch.configuration, limits.start).await.map(|()| {
+                    shared.log.detach_caller();
+                    process
+                })
+            }
+            Err(kind) => Err(kind),
+        };
+        if configured.is_err() {
+            shared.kill();
+            shared.wait_for_exit().await;
+        }
+        configured
+    }
+
+    /// Sends a call over HTTP and waits for the response or for the process to exit.
+    pub(super) async fn request(
+        &self,
+        endpoint: &Endpoint,
+        longest: usize,
+        method: &str,
+        params: &Value,
+        options: &CallOptions,
+    ) -> Result<Value, ScriptErrorKind> {
+        let outcome = tokio::select! {
+            biased;
+            outcome = endpoint.call(method, params, options, longest) => outcome,
+            _ = self.shared.wait_for_exit() => Err(self.shared.close_reason()),
+        };
+        match outcome {
+            Err(unreachable @ ScriptErrorKind::Unreachable { .. }) => {
+                match tokio::time::timeout(EXIT_TIMEOUT, self.shared.wait_for_exit()).await {
+                    Ok(_) => Err(self.shared.close_reason()),
+                    Err(_) => Err(unreachable),
+                }
+            }
+            other => other,
+        }
+    }
+}
+
+/// Waits for Deno to print its port, then for the script to become healthy.
+async fn wait_for_server(shared: &Shared, longest: usize) -> Result<(Endpoint, Capabilities), ScriptErrorKind> {
+    let port = shared.stderr.find_since(0, parse_listening_port).await;
+    let endpoint = Endpoint::local(port)?;
+    loop {
+        match endpoint.health(longest).await {
+            Ok(Health::Ready(says)) => return Ok((endpoint, Capabilities::from_response(&says))),
+            // Retrying cannot fix a missing route.
+            Ok(Health::Status(status @ (404 | 405))) => {
+                return Err(ScriptErrorKind::NotServing { status });
+            }
+            Ok(Health::Status(_)) | Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
+        }
+    }
+}
+
+/// The port in Deno's `Listening on http://127.0.0.1:PORT/`.
+fn parse_listening_port(line: &str) -> Option<u16> {
+    let (_, after) = line.split_once("Listening on http://127.0.0.1:")?;
+    after.split('/').next()?.trim().parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse_listening_port;
+
+    #[test]
+    fn parses_listening_port() {
+        assert_eq!(parse_listening_port("deno serve: Listening on http://127.0.0.1:43991/"), Some(43991));
+        assert_eq!(parse_listening_port("Listening on http://127.0.0.1:80/ with 4 threads"), Some(80));
+        assert_eq!(parse_listening_port("Listening on http://0.0.0.0:80/"), None);
+        assert_eq!(parse_listening_port("Listening on http://127.0.0.1:port/"), None);
+    }
+}

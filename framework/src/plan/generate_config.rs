@@ -1,0 +1,43 @@
+//! Generates a configuration from state.
+
+use denobridge_core::cty::Value;
+use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
+
+use super::traversal::map_parts;
+
+/// Derives a configuration from state by clearing read-only, write-only and optional deprecated attributes.
+#[must_use]
+pub fn config_of(block: &Block, state: &Value) -> Value {
+    let config = filter_attributes(&block.attributes, state);
+    block.blocks.iter().fold(config, |config, nested| {
+        let Some(content) = config.attribute(&nested.name) else { return config };
+        let content = map_objects(nested.nesting, content, &|object| config_of(&nested.block, object));
+        config.with_attribute(nested.name.clone(), content)
+    })
+}
+
+fn filter_attributes(attributes: &[Attribute], object: &Value) -> Value {
+    if object.as_entries().is_none() {
+        return object.clone();
+    }
+    attributes.iter().fold(object.clone(), |object, attribute| {
+        let read_only = attribute.computed && !attribute.optional && !attribute.required;
+        let left_out = read_only || attribute.write_only || (attribute.deprecation.is_some() && !attribute.required);
+        let value = match (&attribute.ty, object.attribute(&attribute.name)) {
+            (_, None) => return object,
+            _ if left_out => Value::null(attribute.implied_type()),
+            (AttributeType::Nested(nested), Some(value)) => {
+                map_objects(nested.nesting, value, &|object| self::filter_attributes(&nested.attributes, object))
+            }
+            (AttributeType::Plain(_), Some(_)) => return object,
+        };
+        object.with_attribute(attribute.name.clone(), value)
+    })
+}
+
+fn map_objects(nesting: Nesting, value: &Value, change: &dyn Fn(&Value) -> Value) -> Value {
+    match nesting {
+        Nesting::Single | Nesting::Group => change(value),
+        _ => map_parts(value, |_, child| change(child)),
+    }
+}

@@ -1,0 +1,283 @@
+//! Preserves the precision of numbers that pass through a model.
+//!
+//! An `f64` field rounds the configured number, but Terraform compares all digits. For example, `1 - 0.99` has 154
+//! digits, and Terraform rejects a result with only 17 as inconsistent.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
+
+use denobridge_core::cty::{Number, Value, ValueKind};
+use denobridge_core::matching::{Candidates, Features, Position};
+
+use crate::model::ToValue;
+
+/// An exact value and its rounded copy from a model.
+pub(super) struct ExactValue {
+    exact: Value,
+    held: Value,
+}
+
+impl ExactValue {
+    /// Records that `model` was converted from `exact`.
+    pub(super) fn new(exact: &Value, model: &impl ToValue) -> Self {
+        Self { exact: exact.clone(), held: model.to_value() }
+    }
+
+    /// Restores the exact numbers wherever `made` still has the rounded ones. Lists are matched by index.
+    pub(super) fn restore(&self, made: Value) -> Value {
+        restore_precision(made, &self.held, &self.exact)
+    }
+
+    /// Like [`Self::complete`], for one attribute.
+    pub(super) fn restore_attribute(&self, name: &str, made: Value) -> Value {
+        match (self.held.attribute(name), self.exact.attribute(name)) {
+            (Some(held), Some(exact)) => restore_precision(made, held, exact),
+            _ => made,
+        }
+    }
+}
+
+fn restore_precision(made: Value, held: &Value, exact: &Value) -> Value {
+    if held == exact {
+        return made;
+    }
+    let kind = match (made.kind(), held.kind(), exact.kind()) {
+        (ValueKind::Number(number), ValueKind::Number(held), ValueKind::Number(exact)) if number == held => {
+            ValueKind::Number(exact.clone())
+        }
+        (ValueKind::List(ty, items), ValueKind::List(_, held), ValueKind::List(_, exact)) => {
+            ValueKind::List(ty.clone(), restore_by_index(items, held, exact))
+        }
+        (ValueKind::Tuple(items), ValueKind::Tuple(held), ValueKind::Tuple(exact)) => {
+            ValueKind::Tuple(restore_by_index(items, held, exact))
+        }
+        (ValueKind::Map(ty, entries), ValueKind::Map(_, held), ValueKind::Map(_, exact)) => {
+            ValueKind::Map(ty.clone(), restore_by_key(entries, held, exact))
+        }
+        (ValueKind::Object(entries), ValueKind::Object(held), ValueKind::Object(exact)) => {
+            ValueKind::Object(restore_by_key(entries, held, exact))
+        }
+        (ValueKind::Set(ty, items), ValueKind::Set(_, held), ValueKind::Set(_, exact)) => {
+            Value::set(ty.clone(), restore_set(items, held, exact)).into_kind()
+        }
+        _ => return made,
+    };
+    Value::from(kind).with_marks(made.marks())
+}
+
+fn restore_by_index(items: &[Value], held: &[Value], exact: &[Value]) -> Arc<Vec<Value>> {
+    let mut given = held.iter().zip(exact);
+    let one = |item: &Value| match given.next() {
+        Some((held, exact)) => restore_precision(item.clone(), held, exact),
+        None => item.clone(),
+    };
+    Arc::new(items.iter().map(one).collect())
+}
+
+type Entries = BTreeMap<Arc<str>, Value>;
+
+fn restore_by_key(entries: &Entries, held: &Entries, exact: &Entries) -> Arc<Entries> {
+    let one = |(name, value): (&Arc<str>, &Value)| {
+        let value = match (held.get(name), exact.get(name)) {
+            (Some(held), Some(exact)) => restore_precision(value.clone(), held, exact),
+            _ => value.clone(),
+        };
+        (name.clone(), value)
+    };
+    Arc::new(entries.iter().map(one).collect())
+}
+
+/// Set elements have no index, so match each rounded element with the exact element that rounds to it.
+fn restore_set(items: &[Value], held: &[Value], exact: &[Value]) -> Vec<Value> {
+    let (given, shortened) = (difference(exact, held), difference(held, exact));
+    let sources = Candidates::new(shortened.iter().copied().map(features), given.iter().copied().map(features));
+    let pairs = shortened.iter().enumerate().filter_map(|(index, held)| {
+        Some((
+            *held,
+            sources
+                .of(index)
+                .map(|at| given[at])
+                .find(|exact| matches_structurally(held, exact, &is_exact_or_rounded))?,
+        ))
+    });
+    let pairs: Vec<(&Value, &Value)> = pairs.collect();
+    let origins = Candidates::new(pairs.iter().map(|(held, _)| features(held)), items.iter().map(features)).reversed();
+    let one = |(index, item): (usize, &Value)| {
+        // Unknown values may have become known.
+        let is_held = |held: &Value| matches_structurally(item, held, &|item, held| item == held || !held.is_known());
+        match origins.of(index).map(|at| pairs[at]).find(|(held, _)| is_held(held)) {
+            Some((held, exact)) => restore_precision(item.clone(), held, exact),
+            None => item.clone(),
+        }
+    };
+    items.iter().enumerate().map(one).collect()
+}
+
+fn difference<'v>(values: &'v [Value], excluded: &[Value]) -> Vec<&'v Value> {
+    let excluded: HashSet<_> = excluded.iter().collect();
+    values.iter().filter(|value| !excluded.contains(value)).collect()
+}
+
+/// The known leaves of a set element, with numbers rounded to doubles.
+fn features(element: &Value) -> Features {
+    fn add_features(value: &Value, at: Position, features: &mut Features) {
+        match value.kind() {
+            ValueKind::Number(number) => features.add(at, Number::from_f64(number.to_f64())),
+            ValueKind::Null(_) | ValueKind::Bool(_) | ValueKind::String(_) => features.add(at, value),
+            ValueKind::Map(_, entries) | ValueKind::Object(entries) => {
+                entries.iter().for_each(|(key, entry)| add_features(entry, at.child(key), features))
+            }
+            _ => value.children().enumerate().for_each(|(index, child)| add_features(child, at.child(index), features)),
+        }
+    }
+    Features::of(|features| add_features(element, Position::ROOT, features))
+}
+
+/// Whether `item` equals `exact` or its nearest double.
+fn is_exact_or_rounded(item: &Value, exact: &Value) -> bool {
+    match (item.as_number(), exact.as_number()) {
+        (Some(number), Some(exact)) => number == exact || Number::from_f64(exact.to_f64()).as_ref() == Some(number),
+        _ => item == exact,
+    }
+}
+
+/// Whether two values have the same structure and all pairs of leaves match.
+fn matches_structurally(left: &Value, right: &Value, leaves: &impl Fn(&Value, &Value) -> bool) -> bool {
+    if let (Some(left), Some(right)) = (left.as_entries(), right.as_entries()) {
+        return left.len() == right.len()
+            && left
+                .iter()
+                .zip(right)
+                .all(|((name, left), (other, right))| name == other && matches_structurally(left, right, leaves));
+    }
+    if let (Some(left), Some(right)) = (left.as_elements(), right.as_elements()) {
+        return left.len() == right.len()
+            && left.iter().zip(right).all(|(left, right)| matches_structurally(left, right, leaves));
+    }
+    #[cfg(test)]
+    tests::COMPARISONS.set(tests::COMPARISONS.get() + 1);
+    leaves(left, right)
+}
+
+#[cfg(test)]
+mod tests {
+    use denobridge_core::cty::{Marks, Type};
+
+    use super::*;
+    use crate::prelude::*;
+
+    /// 1 - 0.99 as Terraform computes it, shortened.
+    const EXACT: &str = "0.01000000000000000000000000000000000003";
+
+    fn number(text: &str) -> Value {
+        Value::number(text.parse::<Number>().unwrap())
+    }
+
+    thread_local! {
+        pub(super) static COMPARISONS: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
+    }
+
+    #[test]
+    fn set_elements_compare_only_with_candidates() {
+        let [held, exact] = ["0.01", EXACT]
+            .map(|digits| Value::set(Type::Number, (1..=100).map(|tens| number(&format!("{tens}{digits}")))));
+        assert_eq!(restore_precision(held.clone(), &held, &exact), exact);
+        assert_eq!(COMPARISONS.get(), 200);
+    }
+
+    #[derive(Model)]
+    struct Prices {
+        #[tf(required)]
+        one: f64,
+        #[tf(required)]
+        list: Vec<f64>,
+        #[tf(required)]
+        pair: (f64, String),
+        #[tf(required)]
+        map: BTreeMap<String, f64>,
+        #[tf(required)]
+        sets: Vec<Vec<f64>>,
+        #[tf(blocks = "set")]
+        rule: Vec<Rule>,
+        secret: Option<Secret<f64>>,
+        #[tf(required)]
+        exact: Number,
+        #[tf(required)]
+        whole: i64,
+    }
+
+    #[derive(Model)]
+    struct Rule {
+        #[tf(computed)]
+        id: Tf<String>,
+        #[tf(required)]
+        name: String,
+        #[tf(required)]
+        cost: f64,
+    }
+
+    fn prices(text: &str) -> Value {
+        let rule = |name: &str| {
+            let id = Value::unknown(Type::String);
+            Value::object([("id", id), ("name", Value::string(name)), ("cost", number(text))])
+        };
+        Value::object([
+            ("one", number(text)),
+            ("list", Value::list(Type::Number, [Value::number(1), number(text)])),
+            ("pair", Value::tuple([number(text), Value::string("a")])),
+            ("map", Value::map(Type::Number, [("a", number(text))])),
+            ("sets", Value::list(Type::list(Type::Number), [Value::list(Type::Number, [number(text)])])),
+            ("rule", Value::set(rule("a").ty(), [rule("a"), rule("b")])),
+            ("secret", number(text)),
+            ("exact", number("0.0100000000000000000000000000000000000000000001")),
+            ("whole", number("9007199254740993")),
+        ])
+    }
+
+    fn edit_and_restore(given: &Value, change: impl Fn(&mut Prices)) -> Value {
+        let mut model = Prices::from_value(given).unwrap();
+        let given = ExactValue::new(given, &model);
+        change(&mut model);
+        given.restore(model.to_value())
+    }
+
+    #[test]
+    fn restores_digits_in_every_nesting() {
+        for text in [EXACT, "0.25", "340282346638528859811704183484516925440"] {
+            let completed = edit_and_restore(&prices(text), |_| ());
+            assert_eq!(completed.attribute("secret").map(Value::marks), Some(Marks::SENSITIVE));
+            assert_eq!(completed.without_marks_deep(), prices(text));
+        }
+    }
+
+    #[test]
+    fn preserves_provider_changes() {
+        let attribute = |change: fn(&mut Prices), name: &str| {
+            edit_and_restore(&prices(EXACT), change).attribute(name).unwrap().clone().without_marks_deep()
+        };
+        assert_eq!(attribute(|prices| prices.one = 0.02, "one"), number("0.02"));
+        assert_eq!(attribute(|prices| prices.list[1] += 1.0, "list").as_elements().unwrap()[1], number("1.01"));
+        // `Number` fields stay exact, even if they round to the same double.
+        assert_eq!(attribute(|prices| prices.exact = "0.01".parse().unwrap(), "exact"), number("0.01"));
+        assert_eq!(attribute(|prices| prices.whole -= 1, "whole"), number("9007199254740992"));
+        let rules = attribute(|prices| prices.rule[0].cost = 5.0, "rule");
+        let costs = rules.as_elements().unwrap().iter().map(|rule| rule.attribute("cost").unwrap().clone());
+        assert_eq!(costs.collect::<Vec<_>>(), [number(EXACT), number("5")]);
+        let rules = attribute(|prices| prices.rule[1].id = "x".into(), "rule");
+        let known = rules.as_elements().unwrap().iter().find(|rule| rule.attribute("id") == Some(&Value::string("x")));
+        assert_eq!(known.unwrap().attribute("cost"), Some(&number(EXACT)), "what was unknown is known now");
+        let longer = attribute(|prices| prices.list.push(0.01), "list");
+        assert_eq!(longer.as_elements().unwrap()[1..], [number(EXACT), number("0.01")]);
+    }
+
+    #[test]
+    fn set_elements_stay_distinct() {
+        let set = |texts: &[&str]| Value::set(Type::Number, texts.iter().map(|text| number(text)));
+        let (exact, held) = (set(&[EXACT, "0.5", "7"]), set(&["0.01", "0.5", "7"]));
+        assert_eq!(restore_precision(set(&["0.01", "7"]), &held, &exact), set(&[EXACT, "7"]));
+        assert_eq!(restore_precision(set(&["0.02"]), &held, &exact), set(&["0.02"]));
+        // The surviving element is ambiguous.
+        let (exact, held) = (set(&[EXACT, "0.01"]), set(&["0.01"]));
+        assert_eq!(restore_precision(set(&["0.01"]), &held, &exact), set(&["0.01"]));
+    }
+}

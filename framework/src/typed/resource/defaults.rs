@@ -1,0 +1,105 @@
+//! Default import and upgrade implementations, which match attributes by name.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Path, Type, Value, json};
+use denobridge_core::planning::empty_block;
+use denobridge_core::schema::Schema;
+
+use super::Resource;
+use crate::model::{Model, ModelError};
+use crate::server::resource::conform_json;
+use crate::typed::failure::Failure;
+use crate::typed::identity::Identity;
+
+/// Builds a state in which only `id` is set.
+pub(super) fn state_from_id<M: Model>(schema: &Schema, type_name: &str, id: &str) -> Result<M, Failure> {
+    if schema.block.attribute("id").is_none_or(|attribute| attribute.implied_type() != Type::String) {
+        let detail = format!(
+            "Resource type {type_name} cannot be imported by ID because it has no string attribute named \"id\"."
+        );
+        return Err(Failure::new("Import is not supported", detail));
+    }
+    state_from_attributes(schema, type_name, "id", [("id".into(), Value::string(id))])
+}
+
+/// Builds a state from the identity attributes with matching names.
+pub(super) fn state_from_identity<M: Model>(schema: &Schema, type_name: &str, identity: &Value) -> Result<M, Failure> {
+    let parts = || identity.as_entries().into_iter().flatten();
+    let fits = |name: &str, value: &Value| {
+        schema.block.attribute(name).is_some_and(|attribute| value.ty().conforms_to(&attribute.implied_type()))
+    };
+    if let Some((name, _)) = parts().find(|(name, value)| !fits(name, value)) {
+        let detail = format!(
+            "Identity attribute \"{name}\" has no matching attribute in {type_name}. The provider must implement \
+             `import_by_identity` for this resource."
+        );
+        return Err(Failure::new("Import by identity is not supported", detail));
+    }
+    state_from_attributes(schema, type_name, "identity", parts().map(|(name, value)| (Arc::clone(name), value.clone())))
+}
+
+fn state_from_attributes<M: Model>(
+    schema: &Schema,
+    type_name: &str,
+    by: &str,
+    known: impl IntoIterator<Item = (Arc<str>, Value)>,
+) -> Result<M, Failure> {
+    let empty = empty_block(&schema.block);
+    let state = known.into_iter().fold(empty, |state, (name, value)| state.with_attribute(name, value));
+    M::from_value(&state).map_err(|error: ModelError| {
+        let detail = format!(
+            "The {by} alone is not enough to import {type_name}: {error}. The provider must implement import for \
+             this resource, or declare the field with `Tf` or `Option`."
+        );
+        Failure::new("Import is not supported", detail).at(error.path())
+    })
+}
+
+/// Converts a stored state to the current schema.
+pub(super) fn upgrade_state<M: Model>(
+    schema: &Schema,
+    type_name: &str,
+    version: i64,
+    state: serde_json::Value,
+) -> Result<M, Failure> {
+    let stored = decode_stored(state, &schema.implied_type());
+    stored.and_then(|state| M::from_value(&state).map_err(|error| (error.to_string(), error.path()))).map_err(
+        |(reason, path)| {
+            let detail = format!(
+                "The state of {type_name} has schema version {version} and is incompatible with version {}: {reason}.",
+                schema.version
+            );
+            Failure::new("Unable to upgrade resource state", detail).at(path)
+        },
+    )
+}
+
+/// Converts a stored identity to the current schema.
+pub(super) fn upgrade_identity<R: Resource>(
+    type_name: &str,
+    version: i64,
+    identity: serde_json::Value,
+) -> Result<R::Identity, Failure> {
+    let ty = R::Identity::identity_schema(R::IDENTITY_VERSION).map_or(Type::Dynamic, |schema| schema.implied_type());
+    let stored = decode_stored(identity, &ty);
+    stored
+        .and_then(|value| R::Identity::from_identity(&value).map_err(|error| (error.to_string(), error.path())))
+        .map_err(|(reason, _)| {
+            let detail = format!(
+                "The identity of {type_name} has schema version {version} and is incompatible with version {}: \
+                 {reason}.",
+                R::IDENTITY_VERSION
+            );
+            Failure::new("Unable to upgrade resource identity", detail)
+        })
+}
+
+/// Decodes stored JSON with exactly the attributes of `ty`. An error has a reason and a path.
+pub(super) fn decode_stored(stored: serde_json::Value, ty: &Type) -> Result<Value, (String, Path)> {
+    json::from_json(&conform_json(stored, ty), ty).map_err(|error| {
+        let reason =
+            if error.path.is_root() { error.message } else { format!("\"{}\": {}", error.path, error.message) };
+        (reason, error.path)
+    })
+}

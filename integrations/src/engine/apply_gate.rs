@@ -1,0 +1,49 @@
+//! Blocks the apply until all hard integrations have responded to the plan.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use parking_lot::Mutex;
+
+use crate::configuration::{FailMode, Integration};
+use crate::run_state::{PendingVerdict, Verdict};
+
+/// A verdict on the apply that hard integrations have not given yet.
+pub(super) struct ApplyGate {
+    /// The verdict that applies if an integration never responds.
+    pub verdict: Verdict,
+    file: Mutex<Option<PendingVerdict>>,
+    /// The number of outstanding responses.
+    open: AtomicUsize,
+}
+
+impl ApplyGate {
+    /// `file` is the marker in the run directory. `open` is the number of expected responses.
+    pub fn new(verdict: Verdict, file: Option<PendingVerdict>, open: usize) -> Self {
+        Self { verdict, file: Mutex::new(file), open: AtomicUsize::new(open) }
+    }
+
+    /// Counts a response that is either an approval or an already saved denial.
+    fn record_response(&self) {
+        if self.open.fetch_sub(1, Ordering::AcqRel) == 1 {
+            self.release();
+        }
+    }
+
+    pub fn is_pending(&self) -> bool {
+        self.open.load(Ordering::Acquire) > 0
+    }
+
+    /// Removes the marker. Any denial must already be saved.
+    pub fn release(&self) {
+        if let Some(file) = self.file.lock().take() {
+            file.answered();
+        }
+    }
+}
+
+/// Counts the response of `integration` if it is hard. Soft integrations are not awaited.
+pub(super) fn record_hard_response(awaited: Option<&ApplyGate>, integration: &Integration) {
+    if let Some(awaited) = awaited.filter(|_| integration.fail_mode == FailMode::Hard) {
+        awaited.record_response();
+    }
+}

@@ -1,0 +1,84 @@
+//! Tracks in-flight calls, to determine whether a stop request interrupts any work.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use denobridge_core::Call;
+use tokio_util::sync::CancellationToken;
+
+/// The in-flight provider calls that have hooks.
+#[derive(Clone, Default)]
+pub(crate) struct InFlightCalls(Arc<State>);
+
+#[derive(Default)]
+struct State {
+    under_way: AtomicUsize,
+    is_cut_off: AtomicBool,
+}
+
+/// A guard for one in-flight call.
+pub(crate) struct CallGuard {
+    state: Arc<State>,
+    cancellation: CancellationToken,
+}
+
+impl InFlightCalls {
+    /// Starts tracking a call.
+    pub(crate) fn begin(&self, call: &Call) -> CallGuard {
+        self.0.under_way.fetch_add(1, Ordering::SeqCst);
+        CallGuard { state: Arc::clone(&self.0), cancellation: call.cancellation().clone() }
+    }
+
+    /// Marks the work as interrupted.
+    pub(crate) fn mark_interrupted(&self) {
+        self.0.is_cut_off.store(true, Ordering::SeqCst);
+    }
+
+    /// Marks the work as interrupted if a call is in flight.
+    pub(crate) fn stop(&self) {
+        if self.0.under_way.load(Ordering::SeqCst) > 0 {
+            self.mark_interrupted();
+        }
+    }
+
+    /// Whether any work was interrupted.
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.0.is_cut_off.load(Ordering::SeqCst)
+    }
+}
+
+impl Drop for CallGuard {
+    fn drop(&mut self) {
+        // A cancelled call may finish before the stop request arrives.
+        if self.cancellation.is_cancelled() {
+            self.state.is_cut_off.store(true, Ordering::SeqCst);
+        }
+        self.state.under_way.fetch_sub(1, Ordering::SeqCst);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stop_interrupts_only_in_flight_calls() {
+        let work = InFlightCalls::default();
+        drop(work.begin(&Call::new()));
+        work.stop();
+        assert!(!work.is_interrupted());
+        let _under_way = work.begin(&Call::new());
+        work.stop();
+        assert!(work.is_interrupted());
+    }
+
+    #[test]
+    fn cancelled_call_counts_as_interrupted() {
+        let (work, cancellation) = (InFlightCalls::default(), CancellationToken::new());
+        let under_way = work.begin(&Call::new().with_cancellation(cancellation.clone()));
+        cancellation.cancel();
+        drop(under_way);
+        work.stop();
+        assert!(work.is_interrupted());
+    }
+}

@@ -1,0 +1,489 @@
+//! The local engine, which starts integrations, calls them and writes the report.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::{Diagnostic, Diagnostics};
+use futures::future::join_all;
+use parking_lot::Mutex;
+use serde::Serialize;
+use serde_json::{Map, Value as Json};
+use tokio_util::sync::CancellationToken;
+
+use super::apply_gate::{ApplyGate, record_hard_response};
+use super::deferred_log::DeferredLog;
+use super::label::{Label, ResponseFormatter};
+use super::metadata::MetadataBudget;
+use super::outcome::{Effect, HookPosition, response_effect};
+use super::{EngineOptions, HookCall, Outcome, Recipients, halt_error};
+use crate::Hook;
+use crate::configuration::{Configuration, FailMode, Integration, Values};
+use crate::process::{Client, Failure, Launcher, Limits};
+use crate::protocol::{HookResult, Initialize, PROTOCOL_VERSION, ShutdownReason, Status};
+use crate::redaction::{KnownSecrets, View};
+use crate::report::{self, Report, ResponseRecord};
+use crate::run_state::{RunFolder, Verdict};
+
+/// The integrations that this process starts on demand.
+pub(super) struct LocalEngine {
+    configuration: Arc<Configuration>,
+    launcher: Arc<dyn Launcher>,
+    limits: Limits,
+    version: String,
+    /// Created by the first hook, which identifies the host.
+    clients: tokio::sync::OnceCell<Vec<Arc<Client>>>,
+    run: RunFolder,
+    report: Option<Report>,
+    known: KnownSecrets,
+    log: Arc<DeferredLog>,
+    metadata: MetadataBudget,
+    lines: ResponseFormatter,
+    /// Integrations whose one-time warnings have been shown.
+    remarked: Mutex<BTreeSet<Arc<str>>>,
+    /// Integrations that have been reported as disabled.
+    disabled: Mutex<BTreeSet<Arc<str>>>,
+    interruption: CancellationToken,
+    /// The error that prevents saving a decision, if any.
+    reservation: OnceLock<Option<String>>,
+    /// Whether a decision is missing from the run directory.
+    has_unsaved: AtomicBool,
+}
+
+impl LocalEngine {
+    /// Starts no processes.
+    pub(super) fn new(
+        options: EngineOptions,
+        configuration: Arc<Configuration>,
+        known: KnownSecrets,
+        interruption: CancellationToken,
+    ) -> Self {
+        let EngineOptions { launcher, limits, version, run, .. } = options;
+        let log = Arc::new(DeferredLog::new(known.clone()));
+        let report = configuration.report.as_deref().map(|folder| Report::new(folder, &run, Arc::clone(&log) as _));
+        Self {
+            configuration,
+            launcher,
+            limits,
+            version,
+            clients: tokio::sync::OnceCell::new(),
+            run,
+            report,
+            known,
+            log,
+            metadata: MetadataBudget::default(),
+            lines: ResponseFormatter::default(),
+            remarked: Mutex::default(),
+            disabled: Mutex::default(),
+            interruption,
+            reservation: OnceLock::new(),
+            has_unsaved: AtomicBool::new(false),
+        }
+    }
+
+    /// Sets the process-wide log.
+    pub(super) fn set_log(&self, log: &Arc<dyn LogSink>) {
+        self.log.init_sink(log);
+    }
+
+    async fn clients(&self, question: &HookCall<'_>) -> &[Arc<Client>] {
+        let clients = self.clients.get_or_init(|| async {
+            let client = |integration: &Arc<Integration>| {
+                let hello = Initialize {
+                    core_version: self.version.clone(),
+                    protocol_version: PROTOCOL_VERSION,
+                    available_hooks: Hook::ALL.to_vec(),
+                    host: question.host.clone(),
+                    run: question.run.clone(),
+                    settings: integration.settings.clone(),
+                };
+                let (launcher, log) = (Arc::clone(&self.launcher), Arc::clone(&self.log) as _);
+                Client::with_secrets(
+                    Arc::clone(integration),
+                    launcher,
+                    hello,
+                    self.limits.clone(),
+                    log,
+                    self.known.clone(),
+                )
+            };
+            self.configuration.integrations.iter().map(client).collect()
+        });
+        clients.await
+    }
+
+    /// Calls all subscribed integrations. `params` builds the event for a given view.
+    pub(super) async fn call_hook<P: Serialize>(
+        &self,
+        question: &HookCall<'_>,
+        report_view: Option<View<'_>>,
+        params: impl Fn(&View<'_>) -> P,
+    ) -> Outcome {
+        let mut messages = PayloadCache { params, made: Vec::new() };
+        let mut subject = String::new();
+        if let Some((report, view)) = self.report.as_ref().zip(report_view) {
+            let params = (messages.params)(&view);
+            subject = report::event_subject(question.label.text(), &view, &params);
+            report.append_event(question.hook, question.number, &subject, &params);
+            messages.made.push((view, serialize_params(&params)));
+        }
+        if let Some(log) = question.log {
+            self.log.init_sink(log);
+        }
+        let place = HookPosition::from_hook(question.hook);
+        let mut outcome = Outcome::default();
+        if place == HookPosition::Before
+            && question.hook.subject() == crate::Subject::Instance
+            && let Some(halt) = self.run.halted()
+        {
+            outcome.denied = true;
+            outcome.diagnostics.push(halt_error(&halt, question.label));
+            return outcome;
+        }
+        if let Some(error) = self.reserve_denial(question) {
+            return Outcome { diagnostics: error.into(), denied: true };
+        }
+        let awaited = self.block_apply(question);
+        let asked = self.select_subscribers(question, &subject, messages, awaited.as_ref(), &mut outcome).await;
+        let calls = asked.iter().map(|(client, text)| async {
+            let began = Instant::now();
+            let answer = client.call(question.hook, text).await;
+            // A denial is settled only after it is saved.
+            if response_effect(client.integration(), place, &answer) != Effect::ApplyDenied {
+                record_hard_response(awaited.as_ref(), client.integration());
+            }
+            (answer, began.elapsed())
+        });
+        let answers = tokio::select! {
+            answers = join_all(calls) => answers,
+            () = self.grace_period_expired() => {
+                self.interrupt(question, &asked, awaited.as_ref(), &mut outcome);
+                return outcome;
+            }
+        };
+        for ((client, _), (answer, took)) in asked.iter().zip(answers) {
+            self.apply_response(question, &subject, client.integration(), answer, took, &mut outcome);
+            self.emit_warnings(client, place, &mut outcome);
+        }
+        self.warn_about_report(place, &mut outcome);
+        self.release(awaited.as_ref());
+        outcome
+    }
+
+    /// Fails the first operation in a hard integration's scope if a later denial could not be saved.
+    fn reserve_denial(&self, question: &HookCall<'_>) -> Option<Diagnostic> {
+        let mut all = self
+            .configuration
+            .integrations
+            .iter()
+            .filter(|_| HookPosition::from_hook(question.hook) == HookPosition::Before);
+        let hard = all.find(|one| one.fail_mode == FailMode::Hard && question.is_in_scope(one))?;
+        let error =
+            self.reservation.get_or_init(|| self.run.reserve_denial().err().map(|error| error.to_string())).as_ref()?;
+        Some(Diagnostic::error(
+            format!("[{}] cannot save policy decisions in {}: {error}", hard.name, self.run.path().display()),
+            "hint: free some space, or set TMPDIR to a writable directory",
+        ))
+    }
+
+    /// Removes the marker that blocks the apply, unless it has to stand in for a denial.
+    fn release(&self, awaited: Option<&ApplyGate>) {
+        if let Some(awaited) = awaited.filter(|_| !self.has_unsaved.load(Ordering::Acquire)) {
+            awaited.release();
+        }
+    }
+
+    /// Selects the subscribers and their payloads. Adds the failures of unavailable integrations to `outcome`.
+    async fn select_subscribers<'a, P: Serialize>(
+        &'a self,
+        question: &HookCall<'_>,
+        subject: &str,
+        mut messages: PayloadCache<'a, impl Fn(&View<'_>) -> P>,
+        awaited: Option<&ApplyGate>,
+        outcome: &mut Outcome,
+    ) -> Vec<(&'a Arc<Client>, Arc<str>)> {
+        let place = HookPosition::from_hook(question.hook);
+        let mut asked = Vec::new();
+        for client in self.clients(question).await {
+            let integration = client.integration();
+            // This ignores `hooks` in the file, which may come after the first change or never.
+            if place == HookPosition::Before
+                && question.is_in_scope(integration)
+                && let Some(denial) = client.unenforceable().await
+            {
+                self.apply_response(question, subject, integration, Ok(denial), Duration::ZERO, outcome);
+                continue;
+            }
+            if !question.may_receive(integration) {
+                continue;
+            }
+            match client.wants(question.hook, question.type_name, question.action).await {
+                Ok(true) => asked.push((client, messages.for_view(View::from(&**integration)))),
+                Ok(false) => {
+                    Self::warn_about_hooks(client, place, outcome);
+                    record_hard_response(awaited, integration);
+                }
+                Err(failure) => {
+                    self.apply_response(question, subject, integration, Err(failure), Duration::ZERO, outcome);
+                    record_hard_response(awaited, integration);
+                }
+            }
+        }
+        asked
+    }
+
+    /// Abandons pending calls after an interrupt, and denies anything that a hard integration could have denied.
+    fn interrupt(
+        &self,
+        question: &HookCall<'_>,
+        asked: &[(&Arc<Client>, Arc<str>)],
+        awaited: Option<&ApplyGate>,
+        outcome: &mut Outcome,
+    ) {
+        if let Some(awaited) = awaited.filter(|awaited| awaited.is_pending()) {
+            outcome.denied = true;
+            self.save_verdict(&awaited.verdict, RunFolder::deny_apply);
+            self.release(Some(awaited));
+        }
+        let mut integrations = asked.iter().map(|(client, _)| client.integration());
+        if HookPosition::from_hook(question.hook) == HookPosition::Before
+            && integrations.any(|one| one.fail_mode == FailMode::Hard)
+        {
+            outcome.denied = true;
+            outcome.diagnostics.push(interrupted_error(question.label));
+        }
+    }
+
+    /// Warns once if the report cannot be written. The host accepts no diagnostics at the end of a stage.
+    fn warn_about_report(&self, place: HookPosition, outcome: &mut Outcome) {
+        if !place.is_end_of_stage() {
+            outcome.diagnostics.extend(self.report.as_ref().and_then(Report::take_warning));
+        }
+    }
+
+    pub(super) fn report_error(&self) -> Option<&Diagnostic> {
+        self.report.as_ref()?.error()
+    }
+
+    /// Warns about the types in filters that look like a provider's, but that its schema lacks.
+    pub(super) fn check_filters(&self, types: &[Arc<str>]) -> Diagnostics {
+        let mut outcome = Outcome::default();
+        for client in self.clients.get().into_iter().flatten() {
+            client.check_filter(types);
+            Self::warn_about_hooks(client, HookPosition::Before, &mut outcome);
+        }
+        outcome.diagnostics
+    }
+
+    pub(super) fn subscribes(&self, name: &str, hook: Hook) -> bool {
+        let mut clients = self.clients.get().into_iter().flatten();
+        clients.any(|client| *client.integration().name == *name && client.subscribes(hook))
+    }
+
+    /// Blocks the apply until the hard integrations respond, because the host may kill this process first. `denobridge run`
+    /// needs no marker: if it exits, providers fail closed.
+    fn block_apply(&self, question: &HookCall<'_>) -> Option<ApplyGate> {
+        if question.hook != Hook::PlanStageComplete || !matches!(question.who, Recipients::ForProvider(_)) {
+            return None;
+        }
+        let all = self.configuration.integrations.iter();
+        let mut hard = all.filter(|one| one.fail_mode == FailMode::Hard && question.may_receive(one));
+        let integration = Arc::clone(&hard.next()?.name);
+        let message = format!("The integration did not respond to {} in time.", question.hook);
+        let verdict = Verdict { integration, message };
+        let file = self.save_verdict(&verdict, RunFolder::ask_for_verdict);
+        Some(ApplyGate::new(verdict, file, 1 + hard.count()))
+    }
+
+    /// Saves a verdict for the rest of the run.
+    fn save_verdict<T>(&self, verdict: &Verdict, write: impl Fn(&RunFolder, &Verdict) -> io::Result<T>) -> Option<T> {
+        let written = write(&self.run, verdict);
+        if let Err(error) = &written {
+            self.has_unsaved.store(true, Ordering::Release);
+            self.log.log(
+                LogLevel::Error,
+                &verdict.integration,
+                &format!("failed to save the policy decision: {error}"),
+                &[],
+            );
+        }
+        written.ok()
+    }
+
+    /// Applies the effect of one response.
+    fn apply_response(
+        &self,
+        question: &HookCall<'_>,
+        subject: &str,
+        integration: &Integration,
+        answer: Result<HookResult, Failure>,
+        took: Duration,
+        outcome: &mut Outcome,
+    ) {
+        let place = HookPosition::from_hook(question.hook);
+        let effect = response_effect(integration, place, &answer);
+        let is_agreement = matches!(&answer, Ok(HookResult { status: Status::Pass, action: None, .. }));
+        let known = question.secrets.unwrap_or(&self.known);
+        let lines = self.lines.format_response(integration, question.hook, &answer, known);
+        if let Some(report) = &self.report {
+            let metadata = answer.as_ref().ok().and_then(|result| result.metadata.clone());
+            // An integration that receives sensitive values may echo them.
+            let metadata = metadata.map(|metadata| match known.scrub_json(Json::Object(metadata)) {
+                Json::Object(metadata) => metadata,
+                _ => Map::new(),
+            });
+            let (kept, refused) = self.metadata.accept(&integration.name, metadata.as_ref());
+            if let Some(refused) = refused {
+                self.log.log(LogLevel::Warn, &integration.name, &refused, &[]);
+            }
+            report.append_response(&ResponseRecord {
+                run: question.run,
+                hook: question.hook,
+                request: question.number,
+                subject,
+                integration: &integration.name,
+                status: answer.as_ref().ok().map(|result| result.status),
+                effect: effect.name(),
+                messages: &lines,
+                metadata: kept,
+                duration: took,
+            });
+        }
+        if effect.halts() || effect == Effect::ApplyDenied {
+            let verdict = Verdict { integration: Arc::clone(&integration.name), message: lines.join("\n") };
+            self.save_verdict(&verdict, if effect.halts() { RunFolder::halt } else { RunFolder::deny_apply });
+        }
+        // Report a permanent failure once, not for every resource.
+        if effect == Effect::Warning
+            && answer.as_ref().is_err_and(Failure::is_lasting)
+            && !insert(&self.disabled, &integration.name)
+        {
+            return;
+        }
+        outcome.denied |= effect.denies() || effect == Effect::ApplyDenied;
+        self.emit_response(question, integration, effect, &lines, &mut outcome.diagnostics);
+        // The host ignores these, but `denobridge run` prints them.
+        if place.is_end_of_stage() && !is_agreement {
+            outcome.diagnostics.push(stage_end_diagnostic(question, integration, effect, &lines));
+        }
+    }
+
+    /// Emits a response as a diagnostic or a log message.
+    fn emit_response(
+        &self,
+        question: &HookCall<'_>,
+        integration: &Integration,
+        effect: Effect,
+        lines: &[String],
+        diagnostics: &mut Diagnostics,
+    ) {
+        let (first, rest) = match lines.split_first() {
+            Some((first, rest)) => (first.as_str(), rest.join("\n")),
+            None if effect == Effect::Logged => return,
+            None => ("check failed (no reason given)", String::new()),
+        };
+        let label = question.label;
+        match effect {
+            Effect::Logged | Effect::ApplyDenied => {
+                let level = if effect == Effect::Logged { LogLevel::Info } else { LogLevel::Error };
+                let text = lines.join("; ").replace("; hint: ", "\nhint: ");
+                let log = question.log.map_or(&*self.log as &dyn LogSink, |log| &**log);
+                log.log(level, &integration.name, &format!("{label}: {text}"), &[]);
+            }
+            Effect::Warning | Effect::WarningAndHalt => {
+                let summary = self.lines.deduplicate(format!("[{}] {label}: {first}", integration.name));
+                diagnostics.push(Diagnostic::warning(summary, rest));
+            }
+            Effect::Error | Effect::Denied | Effect::DeniedAndHalt => {
+                diagnostics.push(Diagnostic::error(format!("[{}] {label}: {first}", integration.name), rest));
+            }
+        }
+    }
+
+    /// Emits the one-time warnings about an integration.
+    fn emit_warnings(&self, client: &Client, place: HookPosition, outcome: &mut Outcome) {
+        if place.is_end_of_stage() {
+            return;
+        }
+        let integration = client.integration();
+        Self::warn_about_hooks(client, place, outcome);
+        if insert(&self.remarked, &integration.name) && integration.values == Values::Full {
+            let summary =
+                format!("[{}] receives sensitive values in plaintext (`values = \"full\"`)", integration.name);
+            outcome.diagnostics.push(Diagnostic::warning(summary, ""));
+        }
+    }
+
+    /// Warns once about each subscription that has no effect.
+    fn warn_about_hooks(client: &Client, place: HookPosition, outcome: &mut Outcome) {
+        if !place.is_end_of_stage() {
+            let warning = |remark| Diagnostic::warning(format!("[{}] {remark}", client.integration().name), "");
+            outcome.diagnostics.extend(client.take_remarks().into_iter().map(warning));
+        }
+    }
+
+    /// Completes when the grace period after an interrupt expires.
+    async fn grace_period_expired(&self) {
+        self.interruption.cancelled().await;
+        tokio::time::sleep(self.limits.grace).await;
+    }
+
+    /// Shuts down every integration.
+    pub(super) async fn shutdown(&self, reason: ShutdownReason) {
+        if let Some(clients) = self.clients.get() {
+            join_all(clients.iter().map(|client| client.shutdown(reason))).await;
+        }
+        if let Some(report) = &self.report {
+            report.close();
+        }
+    }
+}
+
+/// Caches the serialized event for each view, since integrations often share one.
+struct PayloadCache<'a, F> {
+    params: F,
+    made: Vec<(View<'a>, Arc<str>)>,
+}
+
+impl<'a, P: Serialize, F: Fn(&View<'_>) -> P> PayloadCache<'a, F> {
+    fn for_view(&mut self, view: View<'a>) -> Arc<str> {
+        if let Some((_, text)) = self.made.iter().find(|(other, _)| *other == view) {
+            return Arc::clone(text);
+        }
+        let text = serialize_params(&(self.params)(&view));
+        self.made.push((view, Arc::clone(&text)));
+        text
+    }
+}
+
+/// Serializes params. This cannot fail because all map keys are strings.
+fn serialize_params(params: &impl Serialize) -> Arc<str> {
+    serde_json::to_string(params).unwrap_or_default().into()
+}
+
+/// Returns whether `name` was newly inserted.
+fn insert(set: &Mutex<BTreeSet<Arc<str>>>, name: &Arc<str>) -> bool {
+    set.lock().insert(Arc::clone(name))
+}
+
+/// The diagnostic for a response at the end of a stage.
+fn stage_end_diagnostic(
+    question: &HookCall<'_>,
+    integration: &Integration,
+    effect: Effect,
+    lines: &[String],
+) -> Diagnostic {
+    let (first, rest) =
+        lines.split_first().map_or(("check failed (no reason given)", &[][..]), |(first, rest)| (first, rest));
+    let summary = format!("[{}] {}: {first}", integration.name, question.label);
+    let make = if effect == Effect::ApplyDenied { Diagnostic::error } else { Diagnostic::warning };
+    make(summary, rest.join("\n"))
+}
+
+fn interrupted_error(label: &Label) -> Diagnostic {
+    let summary = format!("{label}: skipped because the run was interrupted before all integrations responded");
+    Diagnostic::error(summary, "")
+}

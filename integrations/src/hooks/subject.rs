@@ -1,0 +1,164 @@
+//! Identifies the resource in a request.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::schema::{Block, Schema, SchemaKind};
+use denobridge_core::{Call, DynamicValue};
+use parking_lot::Mutex;
+use serde_json::Value as Json;
+
+use super::Hooks;
+use super::secrets::SecretScope;
+use crate::engine::Label;
+use crate::protocol::{AddressSource, HostKind, Resource, State};
+use crate::redaction::{self, KnownSecrets, View};
+use crate::state_file::{Address, Addresses};
+
+/// The subject of a request.
+pub(super) struct RequestSubject {
+    pub(super) resource: Resource,
+    pub(super) label: Label,
+    /// The request number, unique within the run.
+    pub(super) number: u64,
+    pub(super) scope: SecretScope,
+    /// Whether the request repeats one from the plan stage.
+    pub(super) repeated: bool,
+}
+
+impl RequestSubject {
+    pub(super) fn known_secrets(&self) -> &KnownSecrets {
+        &self.scope.known
+    }
+
+    pub(super) fn block(&self) -> &Block {
+        &self.scope.component.schema.block
+    }
+
+    pub(super) fn ty(&self) -> &Type {
+        &self.scope.component.ty
+    }
+}
+
+/// A component with the type of its values.
+pub(super) struct Component {
+    pub(super) schema: Schema,
+    pub(super) ty: Type,
+}
+
+/// Caches components by kind and name, because deriving the type of a large schema is slow.
+#[derive(Default)]
+pub(super) struct ComponentCache(Mutex<ComponentMap>);
+
+type ComponentMap = HashMap<(SchemaKind, Arc<str>), Arc<Component>>;
+
+impl Hooks {
+    /// A component of the provider, if its schema is known.
+    pub(super) fn component(&self, kind: SchemaKind, name: &Arc<str>) -> Option<Arc<Component>> {
+        let mut components = self.components.0.lock();
+        if let Some(component) = components.get(&(kind, Arc::clone(name))) {
+            return Some(Arc::clone(component));
+        }
+        let schema = self.schema.get()?.get(kind, name).ok()??.clone();
+        let component = Arc::new(Component { ty: schema.implied_type(), schema });
+        components.insert((kind, Arc::clone(name)), Arc::clone(&component));
+        Some(component)
+    }
+}
+
+impl Hooks {
+    /// Describes the subject of a request. `values` are its states, most informative first.
+    pub(super) fn describe_subject(
+        &self,
+        call: &Call,
+        type_name: &Arc<str>,
+        scope: SecretScope,
+        values: &[&Value],
+        identity: Option<&DynamicValue>,
+    ) -> RequestSubject {
+        let SecretScope { component, known, .. } = &scope;
+        let id = values.iter().find_map(|value| redaction::id(&component.schema.block, value, known));
+        let urn = call.subject().filter(|subject| self.kind == HostKind::Pulumi && !subject.is_empty());
+        let mut resource = Resource {
+            type_name: Arc::clone(type_name),
+            name: None,
+            address: None,
+            address_source: AddressSource::None,
+            module_path: None,
+            deposed_key: None,
+            urn: urn.map(Into::into),
+            id,
+            identity: self.redact_identity(type_name, identity, known),
+            provider: Arc::clone(&self.provider.address),
+        };
+        if let Some((token, name)) = urn.and_then(parse_urn) {
+            resource.name = Some(name.into());
+            resource.address = Some(format!("{token} {name}").into());
+            resource.address_source = AddressSource::Urn;
+        } else if let Some(address) = resource.id.as_deref().and_then(|id| self.guess_address(type_name, id)) {
+            resource.name = Some(address.name);
+            resource.address = Some(address.address);
+            resource.module_path = address.module;
+            resource.address_source = AddressSource::State;
+        }
+        let label = match &resource.address {
+            Some(address) => Label::address(address),
+            None => Label::instance(type_name, resource.id.as_deref(), values, known),
+        };
+        let number = crate::report::next_request_number();
+        RequestSubject { resource, label, number, scope, repeated: false }
+    }
+
+    fn guess_address(&self, type_name: &str, id: &str) -> Option<Address> {
+        let addresses = self.addresses.get_or_init(|| Addresses::read(self.state_file()));
+        addresses.find(type_name, id).cloned()
+    }
+
+    /// Redacts a state for `view`.
+    pub(super) fn redact_state(&self, about: &RequestSubject, value: &Value, view: &View<'_>) -> State {
+        redaction::project(about.block(), value, view, about.known_secrets())
+    }
+
+    /// Decodes and redacts a resource identity.
+    fn redact_identity(&self, type_name: &str, identity: Option<&DynamicValue>, known: &KnownSecrets) -> Option<Json> {
+        let ty = self.schema.get()?.identities().get(type_name)?.implied_type();
+        let value = identity?.decode(&ty).ok()?;
+        redaction::identity(&value, known)
+    }
+
+    /// Redacts a resulting state. A missing or undecodable state becomes null.
+    pub(super) fn redact_new_state(&self, about: &RequestSubject, value: Option<&Value>, view: &View<'_>) -> State {
+        value.map(|value| self.redact_state(about, value, view)).unwrap_or_default()
+    }
+}
+
+impl Hooks {
+    /// Pulumi's stack is in every URN: `urn:pulumi:STACK::…`.
+    pub(super) fn record_stack(&self, call: &Call) {
+        let urn = call.subject().filter(|_| self.kind == HostKind::Pulumi);
+        let stack = urn.and_then(|urn| urn.strip_prefix("urn:pulumi:")?.split_once("::")).map(|(stack, _)| stack);
+        if let Some(stack) = stack {
+            let _ = self.stack.set(stack.into());
+        }
+    }
+}
+
+/// The type and the name in a URN: `urn:pulumi:STACK::PROJECT::PARENT$TYPE::NAME`.
+pub(crate) fn parse_urn(urn: &str) -> Option<(&str, &str)> {
+    let mut parts = urn.splitn(4, "::").skip(2);
+    let (types, name) = (parts.next()?, parts.next()?);
+    Some((types.rsplit('$').next().unwrap_or(types), name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse_urn;
+
+    #[test]
+    fn parses_urn_type_and_name() {
+        assert_eq!(parse_urn("urn:pulumi:dev::shop::a:b:C$d:e:F::web::1"), Some(("d:e:F", "web::1")));
+        assert_eq!(parse_urn("urn:pulumi:dev::shop::d:e:F::web"), Some(("d:e:F", "web")));
+        assert_eq!(parse_urn("aws_instance.web"), None);
+    }
+}

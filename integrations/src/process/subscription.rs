@@ -1,0 +1,243 @@
+//! Negotiates an integration's hooks from its `initialize` response.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use super::failure::Failure;
+use super::incoming::{RpcError, excerpt};
+use crate::configuration::Integration;
+use crate::protocol::{Action, Filter, Initialize, Initialized, PROTOCOL_VERSION};
+use crate::redaction::KnownSecrets;
+use crate::{Hook, Subject};
+
+/// The hooks and filter that apply to an integration.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Subscription {
+    hooks: HookSet,
+    /// Subscriptions that `hooks` in the configuration excludes.
+    excluded: Vec<Hook>,
+    filter: Filter,
+    /// Unrecognized hook names among the subscriptions.
+    pub(super) unknown: Vec<String>,
+}
+
+/// A set of hooks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct HookSet(u32);
+
+impl HookSet {
+    pub(super) fn insert(&mut self, hook: Hook) {
+        self.0 |= 1 << hook as u32;
+    }
+
+    pub(super) fn contains(self, hook: Hook) -> bool {
+        self.0 & (1 << hook as u32) != 0
+    }
+
+    /// The hooks that are both available and allowed by the configuration.
+    pub(super) fn available(integration: &Integration, hello: &Initialize) -> Self {
+        let configured = |hook: &Hook| integration.hooks.as_ref().is_none_or(|hooks| hooks.contains(hook));
+        hello.available_hooks.iter().copied().filter(configured).collect()
+    }
+}
+
+impl FromIterator<Hook> for HookSet {
+    fn from_iter<I: IntoIterator<Item = Hook>>(hooks: I) -> Self {
+        let mut set = Self::default();
+        hooks.into_iter().for_each(|hook| set.insert(hook));
+        set
+    }
+}
+
+impl Subscription {
+    /// Parses the `initialize` response.
+    ///
+    /// # Errors
+    /// The response is an error, is malformed, or declares another protocol version.
+    pub(super) fn from_response(
+        answer: Result<Json, RpcError>,
+        possible: HookSet,
+        known: &KnownSecrets,
+    ) -> Result<Self, Failure> {
+        let answer = answer.map_err(|error| Failure::Refused { reason: error.describe(known).into() })?;
+        // The response does not define this field, but other protocol versions may send it.
+        let version =
+            answer.get("protocol_version").filter(|version| version.as_u64() != Some(PROTOCOL_VERSION.into()));
+        if let Some(version) = version.filter(|version| !version.is_null()) {
+            return Err(Failure::Version { theirs: excerpt(version.to_string().as_bytes(), known).into() });
+        }
+        let initialized = Initialized::deserialize(&answer).map_err(|error| {
+            let what = format!("invalid response to `initialize`: {}", excerpt(error.to_string().as_bytes(), known));
+            Failure::Protocol { what: what.into() }
+        })?;
+        let (mut hooks, mut excluded, mut unknown) = (HookSet::default(), Vec::new(), Vec::new());
+        for name in &initialized.subscribed_hooks {
+            match Hook::parse(name) {
+                Some(hook) if possible.contains(hook) => hooks.insert(hook),
+                Some(hook) => excluded.push(hook),
+                None => unknown.push(excerpt(name.as_bytes(), known)),
+            }
+        }
+        Ok(Self { hooks, excluded, filter: initialized.filter.unwrap_or_default(), unknown })
+    }
+
+    /// The subscribed hooks at which some event can pass the filter.
+    pub(super) fn usable_hooks(&self) -> impl Iterator<Item = Hook> {
+        let no_types = self.filter.types.as_ref().is_some_and(|types| types.iter().all(|name| name.contains('*')));
+        let no_actions = self.filter.actions.as_ref().is_some_and(Vec::is_empty);
+        // A replacement is applied as a deletion and a creation.
+        let is_applied = |action: &Action| !matches!(action, Action::Replace | Action::NoOp);
+        let none_applied = self.filter.actions.as_ref().is_some_and(|actions| !actions.iter().any(is_applied));
+        Hook::ALL.iter().copied().filter(|hook| self.hooks.contains(*hook)).filter(move |hook| match hook {
+            Hook::PostPlan => !no_types && !no_actions,
+            Hook::PreApply | Hook::PostApply => !no_types && !none_applied,
+            _ => !no_types || hook.subject() == Subject::Stage,
+        })
+    }
+
+    /// The warnings for the parts of the filter that can match nothing. `types` are all types of some providers.
+    pub(super) fn filter_warnings(&self, types: &[Arc<str>]) -> Vec<String> {
+        let prefix = |name: &str| name.split(['_', ':']).next().unwrap_or(name).to_lowercase();
+        let prefixes: HashSet<_> = types.iter().map(|name| prefix(name)).collect();
+        let is_unknown = |name: &&String| {
+            name.contains('*') || (prefixes.contains(&prefix(name)) && !types.iter().any(|known| **known == **name))
+        };
+        let names = self.filter.types.iter().flatten().filter(is_unknown);
+        let hooks =
+            Hook::ALL.iter().filter(|hook| self.hooks.contains(**hook) && !self.usable_hooks().any(|it| it == **hook));
+        names
+            .map(|name| {
+                format!("the filter's type `{name}` matches nothing: no provider has a type with that exact name")
+            })
+            .chain(hooks.map(|hook| format!("the filter matches no event of the hook `{hook}`")))
+            .collect()
+    }
+
+    /// If no hook is usable, the cause and a fix.
+    pub(super) fn unusable_reason(&self) -> Option<(String, &'static str)> {
+        if self.usable_hooks().next().is_some() {
+            return None;
+        }
+        let subscribe = "subscribe to a hook such as `pre-plan` or `pre-apply` in the response to `initialize`";
+        Some(if self.hooks != HookSet::default() {
+            (
+                "its filter matches nothing".to_owned(),
+                "list exact names in `types` and `actions`, without wildcards, or remove the filter",
+            )
+        } else if !self.unknown.is_empty() {
+            (format!("it subscribes to unknown hooks (`{}`)", self.unknown.join("`, `")), subscribe)
+        } else if !self.excluded.is_empty() {
+            let names: Vec<&str> = self.excluded.iter().map(|hook| hook.configured()).collect();
+            let cause = format!("the `hooks` setting excludes every hook it subscribes to (`{}`)", names.join("`, `"));
+            (cause, "add one of them to `hooks` in the configuration, or remove `hooks`")
+        } else {
+            ("it subscribes to no hooks".to_owned(), subscribe)
+        })
+    }
+
+    /// Whether the subscriptions and filter match this hook, type and action.
+    pub(super) fn matches(&self, hook: Hook, type_name: Option<&str>, action: Option<Action>) -> bool {
+        let type_fits = match (&self.filter.types, type_name) {
+            (Some(types), Some(name)) => types.iter().any(|wanted| wanted == name),
+            _ => true,
+        };
+        let action_fits = match (&self.filter.actions, action) {
+            (Some(actions), Some(action)) => actions.contains(&action),
+            _ => true,
+        };
+        self.hooks.contains(hook) && type_fits && action_fits
+    }
+}
+
+/// The warning for subscriptions to unknown hooks.
+pub(super) fn unknown_hooks_warning(unknown: &[String]) -> Option<String> {
+    (!unknown.is_empty()).then(|| format!("ignoring subscriptions to unknown hooks: `{}`", unknown.join("`, `")))
+}
+
+/// The warning for a subscribed hook that is not implemented.
+pub(super) fn unimplemented_hook_warning(hook: Hook) -> String {
+    format!("skipping hook `{hook}`: the integration subscribes to it but does not implement `{}`", hook.method())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn negotiate(subscribed: &Json, possible: &[Hook]) -> Subscription {
+        let answer = json!({"name": "x", "version": "1", "subscribed_hooks": subscribed});
+        Subscription::from_response(Ok(answer), possible.iter().copied().collect(), &KnownSecrets::default()).unwrap()
+    }
+
+    #[test]
+    fn reports_unmatchable_filter_entries() {
+        let filter = json!({"types": ["aws_db", "aws_dv", "aws:rds:Db", "gcp_db", "x*"], "actions": ["replace"]});
+        let hooks = ["post-plan", "pre-apply"];
+        let answer = json!({"name": "x", "version": "1", "subscribed_hooks": hooks, "filter": filter});
+        let agreement =
+            Subscription::from_response(Ok(answer), Hook::ALL.iter().copied().collect(), &KnownSecrets::default())
+                .unwrap();
+        let warnings = agreement.filter_warnings(&["aws_db".into()]);
+        let named: Vec<_> = warnings.iter().filter_map(|warning| warning.split('`').nth(1)).collect();
+        assert_eq!(named, ["aws_dv", "aws:rds:Db", "x*", &Hook::PreApply.to_string()]);
+    }
+
+    fn effective_hooks(agreement: &Subscription) -> Vec<Hook> {
+        Hook::ALL.iter().copied().filter(|hook| agreement.matches(*hook, Some("t"), None)).collect()
+    }
+
+    #[test]
+    fn intersects_subscribed_and_available_hooks() {
+        let subscribed = json!(["pre-plan", "post_plan_resource", "post-apply", "pre-destroy"]);
+        let agreement = negotiate(&subscribed, &[Hook::PrePlan, Hook::PostPlan, Hook::PreApply]);
+        assert_eq!(effective_hooks(&agreement), [Hook::PrePlan, Hook::PostPlan]);
+        assert_eq!(agreement.unknown, ["pre-destroy"]);
+        assert_eq!(effective_hooks(&negotiate(&json!([]), Hook::ALL)), []);
+        let all = json!(Hook::ALL.iter().map(|hook| hook.configured()).collect::<Vec<_>>());
+        assert_eq!(effective_hooks(&negotiate(&all, Hook::ALL)), Hook::ALL);
+    }
+
+    #[test]
+    fn filter_restricts_only_specified_fields() {
+        let answer = |filter| json!({"name": "x", "version": "1", "subscribed_hooks": ["pre-apply"], "filter": filter});
+        let wants = |filter, type_name, action| {
+            let possible = [Hook::PreApply].into_iter().collect();
+            Subscription::from_response(Ok(answer(filter)), possible, &KnownSecrets::default()).unwrap().matches(
+                Hook::PreApply,
+                type_name,
+                action,
+            )
+        };
+        let types = json!({"types": ["a", "b"]});
+        assert!(wants(types.clone(), Some("b"), Some(Action::Create)));
+        assert!(!wants(types.clone(), Some("c"), None));
+        assert!(wants(types, None, None));
+        let actions = json!({"actions": ["delete", "no-op"]});
+        assert!(wants(actions.clone(), Some("c"), Some(Action::NoOp)));
+        assert!(!wants(actions.clone(), Some("c"), Some(Action::Create)));
+        assert!(wants(actions, Some("c"), None));
+        assert!(wants(Json::Null, Some("c"), Some(Action::Create)));
+        assert!(!wants(json!({"types": []}), Some("c"), None));
+    }
+
+    #[test]
+    fn rejects_invalid_initialize_responses() {
+        let failure = |answer| {
+            Subscription::from_response(answer, HookSet::default(), &KnownSecrets::default()).unwrap_err().to_string()
+        };
+        let error = RpcError { code: -32000, message: "no licence".into() };
+        let told = [
+            failure(Ok(json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": 2}))),
+            failure(Ok(json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": "1.0"}))),
+            failure(Ok(json!({"name": "x", "version": 1, "subscribed_hooks": []}))),
+            failure(Ok(json!({"name": "x", "version": "1"}))),
+            failure(Ok(Json::Null)),
+            failure(Err(error)),
+        ];
+        insta::assert_snapshot!(told.join("\n"));
+    }
+}

@@ -1,0 +1,83 @@
+//! Applies an integration's `attributes` allowlist.
+
+/// The visible parts of a value.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Allowlist<'a> {
+    /// The whole value.
+    All,
+    /// Only these non-empty relative paths.
+    Only(Vec<&'a str>),
+}
+
+impl<'a> Allowlist<'a> {
+    pub(super) fn new(attributes: Option<&'a [String]>) -> Self {
+        match attributes {
+            None => Self::All,
+            Some(paths) => Self::Only(paths.iter().map(String::as_str).filter(|path| !path.is_empty()).collect()),
+        }
+    }
+
+    /// The visible parts of an attribute.
+    pub(super) fn attribute(&self, name: &str) -> Self {
+        self.descend(|path| strip_segment(path, name).into_iter().collect())
+    }
+
+    /// The visible parts of a map element. Paths may include or omit its key.
+    pub(super) fn key(&self, key: &str) -> Self {
+        self.descend(|path| strip_segment(path, key).into_iter().chain([path]).collect())
+    }
+
+    /// Whether the value is entirely hidden.
+    pub(super) fn is_hidden(&self) -> bool {
+        matches!(self, Self::Only(paths) if paths.is_empty())
+    }
+
+    /// Whether the value is entirely visible, which a primitive must be to be sent.
+    pub(super) fn is_fully_visible(&self) -> bool {
+        *self == Self::All
+    }
+
+    fn descend(&self, step: impl Fn(&'a str) -> Vec<&'a str>) -> Self {
+        let Self::Only(paths) = self else { return Self::All };
+        let rest: Vec<&str> = paths.iter().flat_map(|path| step(path)).collect();
+        if rest.contains(&"") { Self::All } else { Self::Only(rest) }
+    }
+}
+
+/// Strips a leading `name` from `path`. The name may contain dots.
+fn strip_segment<'a>(path: &'a str, name: &str) -> Option<&'a str> {
+    let rest = path.strip_prefix(name)?;
+    if rest.is_empty() { Some(rest) } else { rest.strip_prefix('.') }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn path_allows_nested_values() {
+        let paths = ["tags".to_owned(), "rule.port".to_owned()];
+        let root = Allowlist::new(Some(&paths));
+        assert!(root.attribute("tags").is_fully_visible());
+        assert!(root.attribute("tags").key("any").attribute("thing").is_fully_visible());
+        assert!(root.attribute("tag").is_hidden());
+        assert!(root.attribute("tagsx").is_hidden());
+        let rule = root.attribute("rule");
+        assert!(!rule.is_fully_visible() && !rule.is_hidden());
+        assert!(rule.attribute("port").is_fully_visible());
+        assert!(rule.attribute("protocol").is_hidden());
+        assert!(Allowlist::new(Some(&[])).attribute("tags").is_hidden());
+        assert!(Allowlist::new(None).is_fully_visible());
+    }
+
+    #[test]
+    fn map_keys_are_optional_in_paths() {
+        let paths = ["listeners.http.port".to_owned(), "listeners.host".to_owned(), "labels.a.b/c".to_owned()];
+        let root = Allowlist::new(Some(&paths));
+        let http = root.attribute("listeners").key("http");
+        assert!(http.attribute("port").is_fully_visible() && http.attribute("host").is_fully_visible());
+        let https = root.attribute("listeners").key("https");
+        assert!(https.attribute("port").is_hidden() && https.attribute("host").is_fully_visible());
+        assert!(root.attribute("labels").key("a.b/c").is_fully_visible());
+    }
+}

@@ -1,0 +1,221 @@
+//! The secrets that a process has seen, and which requests each one applies to.
+
+use std::borrow::Cow;
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::mask;
+use denobridge_core::schema::Block;
+use parking_lot::{RwLock, RwLockReadGuard};
+use serde_json::Value as Json;
+use tokio::runtime::{Handle, RuntimeFlavor};
+
+use super::lookup::Lookup;
+use super::secrets::{Evidence, Reach, for_each_leaf, for_each_schemaless_secret, for_each_secret};
+use super::store::{Secret, Store};
+
+/// The minimum length in bytes of a secret that applies to other resources. Shorter ones match too often by chance.
+pub const SHORTEST: usize = mask::SHORTEST;
+
+/// From this length in bytes, indexing a secret takes long enough to delay other requests.
+const LARGE_SECRET_BYTES: usize = 64 << 10;
+
+/// A set of secrets. Clones share their contents.
+///
+/// A secret of at least [`SHORTEST`] bytes that a schema or a mark declares applies everywhere. Shorter secrets, and
+/// values that are only named like secrets, are stored only by a [scoped](Self::scoped) set.
+#[derive(Clone, Default)]
+pub struct KnownSecrets {
+    shared: Arc<RwLock<Store>>,
+    scope: Option<Arc<RwLock<Store>>>,
+    is_interrupted: Arc<AtomicBool>,
+}
+
+impl KnownSecrets {
+    /// A set for one request. It shares long, declared secrets with `self` and keeps the others to itself.
+    #[must_use]
+    pub fn scoped(&self) -> Self {
+        Self { scope: Some(Arc::default()), ..self.clone() }
+    }
+
+    /// Stores the sensitive, write-only and marked parts of a value.
+    pub fn learn(&self, block: &Block, value: &Value) {
+        for_each_secret(block, value, &mut |leaf, reach, evidence| self.insert(leaf_text(leaf), reach, evidence));
+    }
+
+    /// Like [`learn`](Self::learn), for a value without a schema.
+    pub fn learn_schemaless(&self, value: &Value) {
+        for_each_schemaless_secret(value, &mut |leaf, reach, evidence| self.insert(leaf_text(leaf), reach, evidence));
+    }
+
+    /// Like [`learn`](Self::learn), for a value that is never sent, such as a provider's configuration. Its secrets
+    /// are also hidden from `values = "full"`.
+    pub fn learn_unseen(&self, block: &Block, value: &Value) {
+        for_each_secret(block, value, &mut |leaf, _, evidence| self.insert(leaf_text(leaf), Reach::Nobody, evidence));
+    }
+
+    /// Stores every string and number of a value as a secret that is never sent.
+    pub fn learn_all(&self, value: &Value) {
+        for_each_leaf(value, &mut |leaf| self.learn_text(&leaf_text(leaf)));
+    }
+
+    /// Stores the result of an ephemeral resource, except for the ordinary arguments that it repeats, such as a region.
+    pub(crate) fn register_ephemeral(&self, block: &Block, config: &Value, result: &Value) {
+        self.learn_unseen(block, result);
+        let mut arguments = HashSet::new();
+        for_each_leaf(config, &mut |leaf| arguments.extend([leaf_text(leaf)]));
+        for_each_leaf(result, &mut |leaf| {
+            let text = leaf_text(leaf);
+            if !arguments.contains(&text) {
+                self.learn_text(&text);
+            }
+        });
+    }
+
+    /// Stores a secret that is never sent.
+    pub fn learn_text(&self, text: &str) {
+        self.insert(text.into(), Reach::Nobody, Evidence::Declared);
+    }
+
+    /// Whether a limit was exceeded, so that everything is redacted.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.lookup().is_full()
+    }
+
+    /// Redacts free text. Call this before truncating or escaping the text.
+    #[must_use]
+    pub fn scrub<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        self.lookup().scrub(text)
+    }
+
+    /// Redacts the strings, numbers and keys of a JSON value. Attribute names and the number of fields are preserved.
+    #[must_use]
+    pub fn scrub_json(&self, json: Json) -> Json {
+        self.lookup().scrub_json(json)
+    }
+
+    /// Whether a string value would be redacted.
+    pub(crate) fn would_redact(&self, text: &str) -> bool {
+        self.lookup().has_secret(text, Reach::Full)
+    }
+
+    /// Returns the shared secrets added since `cursor`, and advances it.
+    pub(crate) fn export_shared(&self, cursor: &mut usize) -> Vec<Secret> {
+        let secrets = read_lock(&self.shared).journal.get(*cursor..).unwrap_or_default().to_vec();
+        *cursor += secrets.len();
+        secrets
+    }
+
+    /// Adds the shared secrets of another process.
+    pub(crate) fn import_shared(&self, secrets: Vec<Secret>) {
+        secrets.into_iter().for_each(|secret| self.add(&self.shared, secret));
+    }
+
+    /// The secrets that apply only to this request.
+    pub(crate) fn export_scope(&self) -> Vec<Secret> {
+        self.scope.as_ref().map(|scope| read_lock(scope).journal.clone()).unwrap_or_default()
+    }
+
+    /// A scoped set for a request of another process.
+    pub(crate) fn with_scope(&self, secrets: Vec<Secret>) -> Self {
+        let scope = Arc::default();
+        secrets.into_iter().for_each(|secret| self.add(&scope, secret));
+        Self { scope: Some(scope), ..self.clone() }
+    }
+
+    pub(super) fn lookup(&self) -> Lookup<'_> {
+        Lookup { shared: read_lock(&self.shared), scope: self.scope.as_deref().map(read_lock) }
+    }
+
+    pub(super) fn insert(&self, text: Arc<str>, reach: Reach, evidence: Evidence) {
+        let store = match (evidence, mask::is_long(&text)) {
+            (Evidence::Declared, true) => Some(&self.shared),
+            (Evidence::Declared, false) | (Evidence::Guessed, true) => self.scope.as_ref(),
+            // `max_tokens = 1` says nothing about any other `1`.
+            (Evidence::Guessed, false) => None,
+        };
+        if let Some(store) = store.filter(|_| !text.is_empty()) {
+            self.add(store, Secret { text, reach });
+        }
+    }
+
+    /// Stops waiting for large secrets to be indexed. If one is abandoned, the set becomes [full](Self::is_full).
+    pub(crate) fn interrupt(&self) {
+        self.is_interrupted.store(true, Ordering::Relaxed);
+    }
+
+    fn add(&self, store: &RwLock<Store>, secret: Secret) {
+        let write = || store.write();
+        if secret.text.len() < LARGE_SECRET_BYTES {
+            store.try_write().unwrap_or_else(|| run_blocking(write)).insert(secret);
+        } else {
+            run_blocking(|| write().insert_large(secret, &self.is_interrupted));
+        }
+    }
+}
+
+impl std::fmt::Debug for KnownSecrets {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Known(…)")
+    }
+}
+
+fn read_lock(store: &RwLock<Store>) -> RwLockReadGuard<'_, Store> {
+    store.try_read().unwrap_or_else(|| run_blocking(|| store.read()))
+}
+
+/// Runs slow work without stalling the runtime, which must keep serving the host's requests to stop and to exit.
+fn run_blocking<T>(work: impl FnOnce() -> T) -> T {
+    match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
+        Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(work),
+        _ => work(),
+    }
+}
+
+pub(super) fn leaf_text(leaf: &Value) -> Arc<str> {
+    match leaf.kind() {
+        ValueKind::String(text) => Arc::clone(text),
+        ValueKind::Number(number) => number.to_string().into(),
+        _ => Arc::default(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn interrupted_indexing_redacts_everything() {
+        let (known, secret) = (KnownSecrets::default(), "a".repeat(LARGE_SECRET_BYTES));
+        known.learn_text(&secret);
+        known.interrupt();
+        known.learn_text(&secret);
+        known.learn_text("small secret");
+        assert_eq!(known.scrub("public small secret"), "public (sensitive)");
+        known.learn_text(&"b".repeat(LARGE_SECRET_BYTES));
+        assert_eq!(known.scrub("public"), "(sensitive)");
+        assert_eq!(known.export_shared(&mut 0).len(), 3);
+    }
+
+    #[test]
+    fn busy_store_does_not_stall_runtime() {
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build().unwrap();
+        let known = KnownSecrets::default();
+        let indexing = known.shared.write();
+        let (sender, receiver) = mpsc::channel();
+        let request = known.clone();
+        runtime.spawn(async move {
+            tokio::spawn(async move { sender.send(()) });
+            request.learn_text(&"a".repeat(LARGE_SECRET_BYTES));
+        });
+        let other_task = receiver.recv_timeout(Duration::from_secs(60));
+        drop(indexing);
+        assert_eq!(other_task, Ok(()));
+    }
+}

@@ -1,0 +1,114 @@
+//! Secrets in Terraform's state.
+//!
+//! Terraform does not always visit the source of a secret before the resources that hold a copy: resources that were
+//! removed from the configuration are refreshed in any order. The state records which attributes are sensitive.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::mask::is_long;
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use super::KnownSecrets;
+use super::known_secrets::leaf_text;
+use super::secrets::{Evidence, Reach, for_each_leaf};
+
+#[derive(Deserialize)]
+struct State {
+    /// Encrypted state lacks this field.
+    resources: Vec<Resource>,
+}
+
+#[derive(Deserialize)]
+struct Resource {
+    #[serde(default)]
+    instances: Vec<Instance>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Instance {
+    attributes: Json,
+    sensitive_attributes: Vec<Vec<Step>>,
+}
+
+/// An attribute name, or a key or index with its type.
+#[derive(Deserialize)]
+struct Step {
+    value: Json,
+}
+
+impl Step {
+    fn follow<'j>(&self, parent: &'j Json) -> Option<&'j Json> {
+        match unwrap_dynamic(&self.value) {
+            Json::String(name) => parent.get(name),
+            index => parent.get(usize::try_from(index.as_u64()?).ok()?),
+        }
+    }
+}
+
+/// The sensitive values that are too short to apply to other resources: attribute names and values, by object ID.
+#[derive(Default)]
+pub(crate) struct ShortSecrets(HashMap<String, Vec<(String, Arc<str>)>>);
+
+impl ShortSecrets {
+    /// Adds those that `prior` holds to the scoped set of its request.
+    pub(crate) fn add_to(&self, known: &KnownSecrets, prior: &Value) {
+        let id = prior.attribute("id").and_then(Value::as_str).unwrap_or_default();
+        for (name, secret) in self.0.get(id).into_iter().flatten() {
+            let Some(attribute) = prior.attribute(name) else { continue };
+            for_each_leaf(attribute, &mut |leaf| {
+                if leaf_text(leaf) == *secret {
+                    known.insert(Arc::clone(secret), Reach::Full, Evidence::Declared);
+                }
+            });
+        }
+    }
+}
+
+impl KnownSecrets {
+    /// Stores the long values that a state file marks as sensitive, and returns the short ones. Returns `None` if the
+    /// state is encrypted or invalid.
+    pub(crate) fn register_state(&self, state: &[u8]) -> Option<ShortSecrets> {
+        let mut short = ShortSecrets::default();
+        if state.trim_ascii().is_empty() {
+            return Some(short);
+        }
+        let state = serde_json::from_slice::<State>(state).ok()?;
+        for instance in state.resources.iter().flat_map(|resource| &resource.instances) {
+            let id = instance.attributes["id"].as_str().unwrap_or_default();
+            for path in &instance.sensitive_attributes {
+                let name = path.first().and_then(|step| step.value.as_str()).unwrap_or_default();
+                let value = path.iter().try_fold(&instance.attributes, |parent, step| {
+                    step.follow(unwrap_dynamic(parent)).or_else(|| step.follow(parent))
+                });
+                for text in value.into_iter().flat_map(scalars) {
+                    match is_long(&text) {
+                        true => self.insert(text, Reach::Full, Evidence::Declared),
+                        false => short.0.entry(id.to_owned()).or_default().push((name.to_owned(), text)),
+                    }
+                }
+            }
+        }
+        Some(short)
+    }
+}
+
+/// The strings and numbers in a stored value.
+fn scalars(value: &Json) -> Vec<Arc<str>> {
+    match unwrap_dynamic(value) {
+        Json::String(text) => vec![text.as_str().into()],
+        Json::Number(number) => vec![number.to_string().into()],
+        Json::Array(items) => items.iter().flat_map(scalars).collect(),
+        Json::Object(fields) => fields.values().flat_map(scalars).collect(),
+        Json::Null | Json::Bool(_) => Vec::new(),
+    }
+}
+
+/// Unwraps a dynamic value, which is stored as `{"value": …, "type": …}`.
+fn unwrap_dynamic(json: &Json) -> &Json {
+    let wrapper = json.as_object().filter(|fields| fields.len() == 2 && fields.contains_key("type"));
+    wrapper.and_then(|fields| fields.get("value")).unwrap_or(json)
+}

@@ -1,0 +1,175 @@
+//! Reconstructs a run from its JSONL report.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::io::{self, BufRead};
+
+use serde_json::Value as Json;
+
+use super::request::{Request, Step};
+use crate::{Hook, Moment};
+
+/// The contents of a report.
+#[derive(Debug, Default)]
+pub(super) struct RunHistory {
+    /// The run's properties, as names and values.
+    pub(super) facts: Vec<(&'static str, String)>,
+    /// When the first and the last line were written, in seconds since 1970.
+    pub(super) times: Option<(f64, f64)>,
+    pub(super) stages: Vec<StageLine>,
+    /// In order of first appearance.
+    pub(super) requests: Vec<Request>,
+    /// The position of the latest request with each [`request_key`].
+    positions: HashMap<(Step, String), usize>,
+    pub(super) integrations: BTreeMap<String, ResponseStats>,
+    /// The sequence numbers of the early events that belong to the check of a plan.
+    advance: HashSet<u64>,
+}
+
+/// A completed stage.
+#[derive(Debug)]
+pub(super) struct StageLine {
+    pub(super) stage: String,
+    pub(super) provider: String,
+    pub(super) summary: String,
+    pub(super) milliseconds: f64,
+}
+
+/// An integration's response.
+#[derive(Debug)]
+pub(super) struct ResponseLine {
+    pub(super) hook: String,
+    pub(super) integration: String,
+    pub(super) effect: String,
+    pub(super) messages: Vec<String>,
+    pub(super) metadata: Option<String>,
+    pub(super) milliseconds: f64,
+}
+
+/// The response statistics of one integration.
+#[derive(Debug, Default)]
+pub(super) struct ResponseStats {
+    pub(super) asked: u64,
+    pub(super) spoke: u64,
+    pub(super) unanswered: u64,
+    pub(super) times: Vec<f64>,
+}
+
+impl RunHistory {
+    /// Streams the report. Skips invalid lines, such as one truncated by a killed process.
+    ///
+    /// # Errors
+    /// Reading the input failed.
+    pub(super) fn read(lines: impl BufRead) -> io::Result<Self> {
+        let mut story = Self::default();
+        for line in lines.split(b'\n') {
+            if let Ok(line) = serde_json::from_slice::<Json>(&line?) {
+                story.add_line(&line);
+            }
+        }
+        Ok(story)
+    }
+
+    fn add_line(&mut self, line: &Json) {
+        if let Some(time) = line["time"].as_f64() {
+            let (first, last) = self.times.unwrap_or((time, time));
+            self.times = Some((first.min(time), last.max(time)));
+        }
+        match line["kind"].as_str() {
+            Some("event") => self.add_event(line),
+            Some("answer") => self.add_response(line),
+            _ => {}
+        }
+    }
+
+    fn add_event(&mut self, line: &Json) {
+        let (params, hook) = (&line["params"], string_or_empty(&line["hook"]));
+        if self.facts.is_empty() {
+            self.facts = run_properties(&params["run"]);
+        }
+        if let Some(stage) = hook.strip_suffix("_stage_complete") {
+            if stage != "init" {
+                self.stages.push(StageLine {
+                    stage: stage.to_owned(),
+                    // A run-wide stage covers all providers.
+                    provider: params["run"]["provider"]["address"].as_str().unwrap_or("all").to_owned(),
+                    summary: string_or_empty(&params["summary"]),
+                    milliseconds: params["duration_ms"].as_f64().unwrap_or_default(),
+                });
+            }
+            return;
+        }
+        let Some(hook) = Hook::parse(&hook).filter(|_| params.get("resource").is_some()) else { return };
+        if matches!(hook, Hook::PreApply | Hook::PreInvokeAction) && params["run"]["stage"] == "plan" {
+            self.advance.extend(params["run"]["seq"].as_u64());
+            return;
+        }
+        let key = request_key(Step::from_hook(hook), line);
+        let is_completed = self.positions.get(&key).is_some_and(|position| self.requests[*position].completed);
+        if hook.moment() == Moment::Before || is_completed {
+            self.positions.remove(&key);
+        }
+        self.request_mut(Step::from_hook(hook), line).add_event(hook, line);
+    }
+
+    fn add_response(&mut self, line: &Json) {
+        let answered = ResponseLine {
+            hook: string_or_empty(&line["hook"]),
+            integration: string_or_empty(&line["integration"]),
+            effect: string_or_empty(&line["effect"]),
+            messages: line["messages"].as_array().into_iter().flatten().map(string_or_empty).collect(),
+            metadata: line.get("metadata").map(ToString::to_string),
+            milliseconds: line["duration_ms"].as_f64().unwrap_or_default(),
+        };
+        let tally = self.integrations.entry(answered.integration.clone()).or_default();
+        tally.asked += 1;
+        tally.spoke += u64::from(answered.effect != "noted");
+        tally.unanswered += u64::from(line["status"].is_null());
+        tally.times.push(answered.milliseconds);
+        let is_advance = line["seq"].as_u64().is_some_and(|seq| self.advance.contains(&seq));
+        if is_advance && answered.effect == "noted" {
+            return;
+        }
+        let step =
+            if is_advance { Step::Plan } else { Hook::parse(&answered.hook).map_or(Step::Stage, Step::from_hook) };
+        self.request_mut(step, line).answers.push(answered);
+    }
+
+    fn request_mut(&mut self, step: Step, line: &Json) -> &mut Request {
+        let position = *self.positions.entry(request_key(step, line)).or_insert_with(|| {
+            self.requests.push(Request::new(step, line));
+            self.requests.len() - 1
+        });
+        &mut self.requests[position]
+    }
+}
+
+/// Identifies a line's request. Stages, and lines written by older releases, are identified by their subject.
+fn request_key(step: Step, line: &Json) -> (Step, String) {
+    (step, string_or_empty(line.get("request").filter(|_| step != Step::Stage).unwrap_or(&line["subject"])))
+}
+
+impl ResponseLine {
+    pub(super) fn is_denial(&self) -> bool {
+        self.effect.contains("denied") || self.effect.contains("halted") || self.effect == "failed"
+    }
+}
+
+impl ResponseStats {
+    /// The median and maximum response times in milliseconds.
+    pub(super) fn median_and_max(&self) -> (f64, f64) {
+        let mut times = self.times.clone();
+        times.sort_by(f64::total_cmp);
+        (times.get(times.len() / 2).copied().unwrap_or_default(), times.last().copied().unwrap_or_default())
+    }
+}
+
+fn run_properties(run: &Json) -> Vec<(&'static str, String)> {
+    let names = ["id", "host", "operation", "project", "workspace"];
+    let facts = names.into_iter().map(|name| (name, string_or_empty(&run[name])));
+    facts.filter(|(_, value)| !value.is_empty()).collect()
+}
+
+/// Returns a JSON string's value, or an empty string for other types.
+pub(super) fn string_or_empty(json: &Json) -> String {
+    json.as_str().unwrap_or_default().to_owned()
+}

@@ -1,0 +1,62 @@
+//! Infers the operation from the host's command line.
+
+use crate::protocol::Operation;
+
+/// Returns the operation that the arguments request.
+pub(crate) fn infer_operation(arguments: &[String]) -> Operation {
+    let words = || arguments.iter().map(String::as_str).filter(|argument| !argument.starts_with('-'));
+    let has = |flag: &str| {
+        // Flags of Terraform may have one hyphen or two.
+        arguments.iter().any(|argument| argument.trim_start_matches('-') == flag && argument.starts_with('-'))
+    };
+    match words().find_map(parse_operation) {
+        _ if has("destroy") => Operation::Destroy,
+        _ if has("refresh-only") => Operation::Refresh,
+        Some(operation) => operation,
+        None => Operation::Unknown,
+    }
+}
+
+/// Whether the command is `terraform test` or `tofu test`, which can plan and apply repeatedly.
+pub(crate) fn is_test(program: &str, arguments: &[String]) -> bool {
+    let command = arguments.iter().find(|argument| !argument.starts_with('-'));
+    ["terraform", "tofu"].iter().any(|name| program.starts_with(name))
+        && command.is_some_and(|command| command == "test")
+}
+
+fn parse_operation(word: &str) -> Option<Operation> {
+    Some(match word {
+        "plan" | "preview" | "pre" => Operation::Plan,
+        "apply" | "up" | "update" => Operation::Apply,
+        "refresh" => Operation::Refresh,
+        "destroy" | "down" => Operation::Destroy,
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn infers_operation_from_arguments() {
+        let of = |line: &str| {
+            let arguments: Vec<String> = line.split(' ').skip(1).map(str::to_owned).collect();
+            infer_operation(&arguments)
+        };
+        assert_eq!(of("terraform plan -out p"), Operation::Plan);
+        assert_eq!(of("terraform -chdir=x apply -auto-approve"), Operation::Apply);
+        assert_eq!(of("terraform apply -destroy"), Operation::Destroy);
+        assert_eq!(of("/bin/tofu plan --refresh-only"), Operation::Refresh);
+        assert_eq!(of("pulumi up --yes"), Operation::Apply);
+        assert_eq!(of("pulumi preview"), Operation::Plan);
+        assert_eq!(of("pulumi destroy -y"), Operation::Destroy);
+        assert_eq!(of("terraform import a b"), Operation::Unknown);
+        let tests = |program, words: &[&str]| {
+            is_test(program, &words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>())
+        };
+        assert!(tests("terraform", &["-chdir=x", "test", "-verbose"]) && tests("tofu", &["test"]));
+        assert!(!tests("terraform", &["plan", "test"]) && !tests("terraform", &[]) && !tests("cargo", &["test"]));
+        assert_eq!(of(""), Operation::Unknown);
+    }
+}

@@ -1,0 +1,77 @@
+//! Identifies the host: the Terraform or Pulumi process that started this one.
+
+use std::path::Path;
+
+use denobridge_process::inspect::{arguments, parent_id, start_time};
+
+/// The process that started this one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HostProcess {
+    id: u32,
+    /// The start time in the platform's unit, or 0 if unavailable.
+    started: u64,
+    /// The command line, if available.
+    arguments: Vec<String>,
+}
+
+impl HostProcess {
+    /// The parent of this process.
+    #[must_use]
+    pub fn of_process() -> Self {
+        // Without a known parent, each process is its own run.
+        let id = parent_id().unwrap_or_else(std::process::id);
+        Self { id, started: start_time(id).unwrap_or(0), arguments: arguments(id) }
+    }
+
+    /// The current process, for when it starts the host itself.
+    #[must_use]
+    pub fn this_process() -> Self {
+        let id = std::process::id();
+        Self { id, started: start_time(id).unwrap_or(0), arguments: arguments(id) }
+    }
+
+    /// A unique name for the process, on platforms that expose parent processes.
+    #[must_use]
+    pub fn name(&self) -> Option<String> {
+        (cfg!(unix) || self.started > 0).then(|| self.run_id())
+    }
+
+    /// The run ID: the host's process ID and start time.
+    #[must_use]
+    pub fn run_id(&self) -> String {
+        format!("{}-{}", self.id, self.started)
+    }
+
+    /// The name of its program, without the path.
+    #[must_use]
+    pub fn program(&self) -> Option<String> {
+        let path = Path::new(self.arguments.first()?);
+        path.file_stem().map(|name| name.to_string_lossy().into_owned())
+    }
+
+    /// Its arguments, without the program.
+    #[must_use]
+    pub fn arguments(&self) -> &[String] {
+        self.arguments.get(1..).unwrap_or_default()
+    }
+
+    /// Whether the run's host has exited. Returns `false` for an unrecognized ID.
+    pub(super) fn has_exited(run_id: &str) -> bool {
+        let parts = run_id.split_once('-').and_then(|(id, time)| Some((id.parse().ok()?, time.parse::<u64>().ok()?)));
+        parts.is_some_and(|(id, time)| time > 0 && start_time(id) != Some(time))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn detects_running_parent_process() {
+        let host = HostProcess::of_process();
+        assert!(host.started > 0 && host.program().is_some(), "{host:?}");
+        assert!(!HostProcess::has_exited(&host.run_id()));
+        assert!(HostProcess::has_exited(&format!("{}-{}", host.id, host.started + 1)));
+        assert!(!HostProcess::has_exited("something-else"));
+    }
+}

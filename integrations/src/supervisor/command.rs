@@ -1,0 +1,103 @@
+//! The connection of a process that runs one checked Terraform or Pulumi command.
+//!
+//! The command begins with the handshake and ends when the connection closes. Each request has one response.
+
+use std::io;
+
+use serde::{Deserialize, Serialize};
+use tokio::io::AsyncWriteExt as _;
+
+use super::endpoint::{Endpoint, Reader, Writer};
+use super::review::Reviews;
+use super::wire::{CommandHello, MAX_LINE_BYTES, ToSupervisor, encode_line};
+use crate::process::{Framing, Piece};
+use crate::run_state::{CommandFolder, RunFolder};
+use crate::saved_plan::{Invocation, PlanCommand, PreviewStep};
+
+/// A plan for the integrations to check.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum Subject {
+    /// The plan file that a command has written, or is about to apply.
+    PlanFile(Invocation),
+    /// The preview of the update that is about to start.
+    Preview {
+        /// Whether the command is `pulumi destroy`.
+        destroys: bool,
+        /// The engine's steps.
+        steps: Vec<PreviewStep>,
+    },
+}
+
+/// The result of a check.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Decision {
+    /// Whether the command may continue.
+    pub is_accepted: bool,
+    /// Whether the apply needs the `-var` and `-var-file` flags again.
+    pub needs_variables: bool,
+}
+
+/// A command that is registered with `denobridge run`. Its providers' plan events wait for [`Self::check`].
+pub struct CheckedCommand {
+    reader: Reader,
+    writer: Writer,
+    framing: Framing,
+}
+
+impl CheckedCommand {
+    /// Registers the command.
+    ///
+    /// # Errors
+    /// `denobridge run` cannot be reached.
+    pub async fn begin(run: &RunFolder, folder: &CommandFolder) -> io::Result<Self> {
+        let endpoint = Endpoint::of(run)?.ok_or(io::ErrorKind::NotFound)?;
+        let (reader, writer) = endpoint.connect().await?;
+        let mut command = Self { reader, writer, framing: Framing::new(MAX_LINE_BYTES) };
+        command
+            .send(&ToSupervisor::Command(CommandHello { token: endpoint.token, folder: folder.path().into() }))
+            .await?;
+        Ok(command)
+    }
+
+    /// Sends a plan to the integrations. `denobridge run` prints their messages.
+    ///
+    /// # Errors
+    /// No decision arrived.
+    pub async fn check(&mut self, subject: &Subject) -> io::Result<Decision> {
+        self.send(subject).await
+    }
+
+    async fn send(&mut self, message: &impl Serialize) -> io::Result<Decision> {
+        self.writer.write_all(&encode_line(message)).await?;
+        match self.framing.next(&mut self.reader).await? {
+            Piece::Line(text) => Ok(serde_json::from_slice(text)?),
+            _ => Err(io::Error::other("connection closed")),
+        }
+    }
+}
+
+/// Serves one command after its handshake.
+pub(super) async fn serve(
+    reviews: &Reviews,
+    folder: CommandFolder,
+    mut framing: Framing,
+    mut reader: Reader,
+    mut writer: Writer,
+) {
+    let host = folder.name();
+    reviews.begin(&host).await;
+    let mut decision = Decision::default();
+    while writer.write_all(&encode_line(&decision)).await.is_ok()
+        && let Ok(Piece::Line(text)) = framing.next(&mut reader).await
+        && let Ok(subject) = serde_json::from_slice(text)
+    {
+        decision = match subject {
+            Subject::PlanFile(invocation) => match PlanCommand::from_invocation(invocation) {
+                Some(command) => reviews.check_file(&host, &command, Some(&folder)).await,
+                None => Decision::default(),
+            },
+            Subject::Preview { destroys, steps } => reviews.check_preview(&folder, destroys, steps).await,
+        };
+    }
+    reviews.end(&host).await;
+}

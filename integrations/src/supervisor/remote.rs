@@ -1,0 +1,359 @@
+//! The client that forwards a provider's hook calls to `denobridge run`.
+//!
+//! The server sends a heartbeat every second, even while integrations are busy. If the heartbeats stop or the connection
+//! closes, all requests fail and hard integrations deny.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use denobridge_core::Diagnostics;
+use denobridge_core::call::LogSink;
+use denobridge_process::rpc::{Calls, Outbox};
+use parking_lot::Mutex;
+use serde::Serialize;
+use serde_json::Value as Json;
+use tokio::io::AsyncWriteExt as _;
+use tokio::sync::OnceCell;
+use tokio::time::MissedTickBehavior;
+
+use super::endpoint::{Endpoint, Reader};
+use super::wire::{
+    HEARTBEAT_INTERVAL, Hello, HookRequest, HookResponse, MAX_LINE_BYTES, PROTOCOL_VERSION, PolicySettings,
+    StageRequest, ToProvider, ToSupervisor, encode_line, secret_batches,
+};
+use crate::configuration::Configuration;
+use crate::engine::{HookCall, Outcome, Recipients};
+use crate::process::{Framing, Piece};
+use crate::protocol::{Counts, HostKind};
+use crate::redaction::{KnownSecrets, View};
+use crate::run_state::{CommandFolder, HostProcess, is_test};
+
+/// The environment variable that sets the `denobridge run` connection and heartbeat timeout, in seconds.
+pub const PATIENCE: &str = "DENOBRIDGE_RUN_TIMEOUT";
+
+/// A provider's client for `denobridge run`.
+pub(crate) struct RemoteEngine {
+    endpoint: Endpoint,
+    configuration: Arc<Configuration>,
+    known: KnownSecrets,
+    /// The unique name of the host process, if known.
+    process: Option<String>,
+    kind: HostKind,
+    /// Whether the host runs `terraform test`.
+    is_test: bool,
+    /// The connection and heartbeat timeout.
+    patience: Duration,
+    /// The result of connecting on first use.
+    connection: OnceCell<Result<Arc<Connection>, Arc<str>>>,
+}
+
+struct Connection {
+    outbox: Outbox,
+    /// The number of secrets sent. Locked until the request that depends on them is queued.
+    secrets_sent: Mutex<usize>,
+    known: KnownSecrets,
+    pending: Mutex<PendingRequests>,
+    /// The log for messages that belong to no request.
+    log: OnceLock<Arc<dyn LogSink>>,
+}
+
+/// Pending requests, each with its log.
+type PendingRequests = Calls<HookResponse, String, Option<Arc<dyn LogSink>>>;
+
+impl RemoteEngine {
+    /// Creates a client that connects on first use and forwards new secrets from `known`.
+    pub(crate) fn new(
+        endpoint: Endpoint,
+        configuration: Arc<Configuration>,
+        known: KnownSecrets,
+        host: &HostProcess,
+        (kind, patience): (HostKind, Duration),
+    ) -> Self {
+        let (process, is_test) = (host.name(), is_test(&host.program().unwrap_or_default(), host.arguments()));
+        Self { endpoint, configuration, known, process, kind, is_test, patience, connection: OnceCell::new() }
+    }
+
+    /// Calls an instance hook. An error means that no integration was called.
+    pub(crate) async fn call_hook<P: Serialize>(
+        &self,
+        question: &HookCall<'_>,
+        report_view: Option<View<'_>>,
+        params: impl Fn(&View<'_>) -> P,
+    ) -> Result<Outcome, String> {
+        let Payloads { messages, views, report } = self.build_payloads(question, report_view, params);
+        if views.is_empty() && report.is_none() {
+            return Ok(Outcome::default());
+        }
+        let ask = |id| {
+            ToSupervisor::Ask(Box::new(HookRequest {
+                id,
+                hook: question.hook,
+                run: question.run.clone(),
+                host: question.host.clone(),
+                provider: provider_address(question),
+                number: question.number,
+                type_name: question.type_name.map(Into::into),
+                resource_id: question.id.map(str::to_owned),
+                action: question.action,
+                label: question.label.text().to_owned(),
+                secrets: question.secrets.map(KnownSecrets::export_scope).unwrap_or_default(),
+                repeated: question.repeated,
+                messages,
+                views,
+                report,
+            }))
+        };
+        self.request(question.log, ask).await?.into_outcome()
+    }
+
+    /// Builds one payload per distinct view and assigns the recipients.
+    fn build_payloads<P: Serialize>(
+        &self,
+        question: &HookCall<'_>,
+        report_view: Option<View<'_>>,
+        params: impl Fn(&View<'_>) -> P,
+    ) -> Payloads {
+        let concerned = self.configuration.integrations.iter().filter(|integration| question.may_receive(integration));
+        let mut wanted: Vec<(Option<&Arc<str>>, View<'_>)> =
+            concerned.map(|integration| (Some(&integration.name), View::from(&**integration))).collect();
+        wanted.extend(report_view.map(|view| (None, view)));
+        let mut made = Payloads::default();
+        let mut seen: Vec<View<'_>> = Vec::new();
+        for (name, view) in wanted {
+            let place = seen.iter().position(|other| *other == view).unwrap_or_else(|| {
+                seen.push(view);
+                made.messages.push(serde_json::to_value(params(&view)).unwrap_or_default());
+                seen.len() - 1
+            });
+            match name {
+                Some(name) => made.views.push((Arc::clone(name), place)),
+                None => made.report = Some(place),
+            }
+        }
+        made
+    }
+
+    /// Reports the start or end of a provider's stage.
+    pub(crate) async fn report_stage(
+        &self,
+        question: &HookCall<'_>,
+        counts: Option<Counts>,
+    ) -> Result<Outcome, String> {
+        let stage = |id| {
+            ToSupervisor::Stage(Box::new(StageRequest {
+                id,
+                hook: question.hook,
+                run: question.run.clone(),
+                host: question.host.clone(),
+                provider: provider_address(question),
+                counts,
+                is_test: self.is_test,
+            }))
+        };
+        self.request(question.log, stage).await?.into_outcome()
+    }
+
+    /// Sends this process's new secrets and receives those of the others.
+    ///
+    /// A provider does this before it responds to the host, so a secret is registered before the host can pass it on.
+    pub(crate) async fn sync_secrets(&self) {
+        // A connection failure is permanent: no event can be sent after it, and the next hook reports it.
+        let _ = self.request(None, |id| ToSupervisor::SyncSecrets { id }).await;
+    }
+
+    /// Waits until integrations have checked the whole plan.
+    pub(crate) async fn before_changes(&self) -> Result<Outcome, String> {
+        self.request(None, |id| ToSupervisor::Changes { id }).await?.into_outcome()
+    }
+
+    /// Returns the warnings about filters that match none of `types`.
+    pub(crate) async fn check_filters(&self, types: Vec<Arc<str>>) -> Diagnostics {
+        if !self.endpoint.checks_filters {
+            return Diagnostics::new();
+        }
+        let answer = self.request(None, |id| ToSupervisor::Types { id, types }).await;
+        // The next hook reports a connection failure.
+        answer.and_then(HookResponse::into_outcome).unwrap_or_default().diagnostics
+    }
+
+    /// Forwards an interrupt. Pulumi's stop requests are ignored, because it sends one after every deployment.
+    pub(crate) fn interrupt(&self) {
+        if self.kind == HostKind::Terraform
+            && let Some(Ok(connection)) = self.connection.get()
+        {
+            connection.send(&ToSupervisor::Interrupt);
+        }
+    }
+
+    /// Closes the connection.
+    pub(crate) async fn close(&self) {
+        if let Some(Ok(connection)) = self.connection.get() {
+            connection.outbox.close();
+        }
+    }
+
+    async fn request(
+        &self,
+        log: Option<&Arc<dyn LogSink>>,
+        message: impl FnOnce(u64) -> ToSupervisor,
+    ) -> Result<HookResponse, String> {
+        let connected = self.connection.get_or_init(|| async {
+            let connected = tokio::time::timeout(self.patience, self.connect()).await;
+            connected
+                .unwrap_or_else(|_| {
+                    Err(format!(
+                        "timed out after {}s\nhint: set {PATIENCE} to a larger number of seconds",
+                        self.patience.as_secs()
+                    ))
+                })
+                .map_err(|reason| format!("failed to connect to `denobridge run`: {reason}").into())
+        });
+        let connection = connected.await.as_ref().map_err(ToString::to_string)?;
+        if let Some(log) = log {
+            let _ = connection.log.set(Arc::clone(log));
+        }
+        let (id, answered) = connection.pending.lock().insert(log.cloned())?;
+        let _asked = CancelGuard { connection, id };
+        let text = encode_line(&message(id));
+        if text.len() > MAX_LINE_BYTES {
+            return Err(format!(
+                "the request to `denobridge run` is {} bytes, which exceeds the limit of {MAX_LINE_BYTES}",
+                text.len()
+            ));
+        }
+        {
+            let mut sent = connection.secrets_sent.lock();
+            for secrets in secret_batches(&self.known, &mut sent) {
+                connection.send(&ToSupervisor::Secrets(secrets));
+            }
+            connection.outbox.send(text);
+        }
+        answered.await.map_err(|_| "no response from `denobridge run`")?
+    }
+
+    async fn connect(&self) -> Result<Arc<Connection>, String> {
+        let (mut reader, mut writer) = self.endpoint.connect().await.map_err(|error| error.to_string())?;
+        let hello = Hello {
+            form: PROTOCOL_VERSION,
+            token: self.endpoint.token.clone(),
+            process: self.process.clone(),
+            terms: PolicySettings::from(&*self.configuration),
+            command: Some(CommandFolder::from_env().map(|folder| folder.name()).unwrap_or_default()),
+        };
+        writer.write_all(&encode_line(&ToSupervisor::Hello(hello))).await.map_err(|error| error.to_string())?;
+        let mut framing = Framing::new(MAX_LINE_BYTES);
+        loop {
+            match framing.next(&mut reader).await {
+                Ok(Piece::Line(text)) => match serde_json::from_slice(text) {
+                    Ok(ToProvider::Welcome) => break,
+                    Ok(ToProvider::Refused(reason)) => return Err(reason),
+                    Ok(_) => {}
+                    Err(error) => return Err(error.to_string()),
+                },
+                Ok(_) => return Err("connection closed".to_owned()),
+                Err(error) => return Err(error.to_string()),
+            }
+        }
+        let connection = Arc::new(Connection {
+            outbox: Outbox::default(),
+            secrets_sent: Mutex::default(),
+            known: self.known.clone(),
+            pending: Mutex::new(Calls::new(1)),
+            log: OnceLock::new(),
+        });
+        let writing = Arc::clone(&connection);
+        tokio::spawn(async move { writing.outbox.write(writer).await });
+        tokio::spawn(read_loop(Arc::clone(&connection), reader, framing, self.patience));
+        Ok(connection)
+    }
+}
+
+fn provider_address(question: &HookCall<'_>) -> Arc<str> {
+    match question.who {
+        Recipients::ForProvider(provider) => provider.into(),
+        Recipients::Named(_) => Arc::default(),
+    }
+}
+
+/// An event's payloads, one per view.
+#[derive(Default)]
+struct Payloads {
+    messages: Vec<Json>,
+    /// The payload index for each integration.
+    views: Vec<(Arc<str>, usize)>,
+    /// The payload index for the report.
+    report: Option<usize>,
+}
+
+/// Cancels a pending request when dropped.
+struct CancelGuard<'c> {
+    connection: &'c Connection,
+    id: u64,
+}
+
+impl Drop for CancelGuard<'_> {
+    fn drop(&mut self) {
+        if self.connection.pending.lock().remove(self.id) {
+            self.connection.send(&ToSupervisor::Cancel { id: self.id });
+        }
+    }
+}
+
+impl Connection {
+    fn send(&self, message: &ToSupervisor) {
+        // The reader reports a lost connection to pending requests.
+        self.outbox.send(encode_line(message));
+    }
+
+    fn close(&self, reason: &str) {
+        self.pending.lock().close(format!("lost the connection to `denobridge run`: {reason}"));
+    }
+
+    fn handle_message(&self, message: ToProvider) {
+        match message {
+            ToProvider::Answer(answer) => {
+                self.pending.lock().complete(answer.id, Ok(answer));
+            }
+            ToProvider::Log { id, level, module, message } => {
+                let of_request = id.and_then(|id| self.pending.lock().get(id)?.clone());
+                if let Some(log) = of_request.as_ref().or_else(|| self.log.get()) {
+                    log.log(level.into(), &module, &message, &[]);
+                }
+            }
+            ToProvider::Secrets(secrets) => self.known.import_shared(secrets),
+            ToProvider::Welcome | ToProvider::Refused(_) | ToProvider::Beat => {}
+        }
+    }
+}
+
+async fn read_loop(connection: Arc<Connection>, mut reader: Reader, mut framing: Framing, patience: Duration) {
+    let mut beats = tokio::time::interval(HEARTBEAT_INTERVAL);
+    beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut missed = 0;
+    loop {
+        let piece = tokio::select! {
+            piece = framing.next(&mut reader) => piece,
+            _ = beats.tick() => {
+                // Count ticks instead of elapsed time, because the user may have suspended both processes.
+                missed += 1;
+                if missed > patience.as_secs().max(1) {
+                    let seconds = patience.as_secs();
+                    return connection.close(&format!("no heartbeat received for {seconds}s\nhint: set {PATIENCE} to a larger number of seconds"));
+                }
+                continue;
+            }
+        };
+        missed = 0;
+        match piece {
+            Ok(Piece::Line(text)) => match serde_json::from_slice(text) {
+                Ok(message) => connection.handle_message(message),
+                Err(error) => return connection.close(&format!("invalid message: {error}")),
+            },
+            Ok(Piece::Cut(_)) => {
+                return connection.close(&format!("a message exceeds the limit of {MAX_LINE_BYTES} bytes"));
+            }
+            Ok(Piece::End) => return connection.close("connection closed"),
+            Err(error) => return connection.close(&format!("read failed: {error}")),
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Amends providers' events while a reviewed plan is applied.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use serde_json::json;
+
+use crate::configuration::{Configuration, Values};
+use crate::protocol::{Phase, Stage};
+use crate::redaction::KnownSecrets;
+use crate::saved_plan::{Change, SavedPlan};
+use crate::supervisor::stages::Peer;
+use crate::supervisor::stream::ReportedAddress;
+use crate::supervisor::wire::HookRequest;
+use crate::{Hook, Moment};
+
+type Changes = Vec<Arc<Change>>;
+
+/// The plans that are being applied, by host.
+#[derive(Default)]
+pub(super) struct ActivePlans(Mutex<HashMap<Arc<str>, Index>>);
+
+#[derive(Default)]
+struct Index {
+    /// By type name, and by whether that is a data source.
+    by_type: HashMap<(Arc<str>, bool), Changes>,
+    /// The matches of each pre hook, by connection and request number, for its post hook.
+    pending: HashMap<(u64, u64), Changes>,
+}
+
+impl ActivePlans {
+    pub(super) fn begin(&self, host: &Arc<str>, plan: &SavedPlan) {
+        let mut index = Index::default();
+        for change in &plan.changes {
+            let key = (Arc::clone(&change.resource.type_name), change.action.is_none());
+            index.by_type.entry(key).or_default().push(Arc::clone(change));
+        }
+        self.0.lock().insert(Arc::clone(host), index);
+    }
+
+    pub(super) fn end(&self, host: &str) {
+        self.0.lock().remove(host);
+    }
+
+    pub(super) fn amend(
+        &self,
+        peer: &Peer,
+        ask: &mut HookRequest,
+        secrets: &KnownSecrets,
+        configuration: &Configuration,
+    ) -> Option<ReportedAddress> {
+        let mut hosts = self.0.lock();
+        let Index { by_type, pending } = hosts.get_mut(&peer.host)?;
+        set_apply_phase(ask);
+        let (is_data_source, applied) = match ask.hook {
+            Hook::PrePlan | Hook::PostPlan => (false, None),
+            Hook::PreApply | Hook::PostApply => (false, ask.action),
+            Hook::PreReadDataSource | Hook::PostReadDataSource => (true, None),
+            _ => return None,
+        };
+        let of_type = by_type.get(&(ask.type_name.clone()?, is_data_source))?;
+        let request = (peer.connection, ask.number);
+        let matches = pending.remove(&request).unwrap_or_else(|| {
+            let is_match = |change: &&Arc<Change>| ask.messages.iter().all(|params| change.matches(applied, params));
+            of_type.iter().filter(is_match).cloned().collect()
+        });
+        // Legacy providers may deviate from their plan. The event could then be about any resource of its type.
+        redact(ask, if matches.is_empty() { of_type } else { &matches }, secrets, configuration);
+        let located = if let [only] = &matches[..] { Some(locate(only)) } else { None };
+        if ask.hook.moment() == Moment::Before {
+            pending.insert(request, matches);
+        }
+        located
+    }
+}
+
+/// OpenTofu does not tell providers that it is applying, so they report its repeated plans as new ones.
+pub(super) fn set_apply_phase(ask: &mut HookRequest) {
+    ask.repeated |= matches!(ask.hook, Hook::PrePlan | Hook::PostPlan);
+    (ask.run.stage, ask.run.phase) = (Stage::Apply, Phase::Apply);
+    for params in &mut ask.messages {
+        params["run"]["stage"] = json!(Stage::Apply);
+        params["run"]["phase"] = json!(Phase::Apply);
+    }
+}
+
+/// Applies the marks of `changes` to every message, except for those of integrations with `values = "full"`.
+fn redact(ask: &mut HookRequest, changes: &[Arc<Change>], secrets: &KnownSecrets, configuration: &Configuration) {
+    let sees_secrets =
+        |name: &Arc<str>| configuration.integrations.iter().any(|one| one.name == *name && one.values == Values::Full);
+    let exempt: Vec<usize> = ask.views.iter().filter(|(name, _)| sees_secrets(name)).map(|(_, at)| *at).collect();
+    for change in changes.iter().filter(|change| change.has_sensitive_values()) {
+        // An integration that sees a secret may repeat it in its response.
+        change.register_secrets(secrets);
+        // The provider derived the label from values.
+        ask.label = change.resource.type_name.to_string();
+        for (_, params) in ask.messages.iter_mut().enumerate().filter(|(at, _)| !exempt.contains(at)) {
+            change.redact(params, secrets);
+        }
+    }
+}
+
+fn locate(change: &Change) -> ReportedAddress {
+    let resource = &change.resource;
+    ReportedAddress {
+        address: change.address(),
+        name: resource.name.clone().unwrap_or_default(),
+        module: resource.module_path.clone(),
+    }
+}

@@ -1,0 +1,472 @@
+//! The `denobridge run` server, which passes requests from provider processes to the engine.
+
+use std::collections::{BTreeMap, HashMap};
+use std::io;
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use denobridge_core::Diagnostic;
+use denobridge_core::call::{LogLevel, LogSink};
+use parking_lot::Mutex;
+use tokio::io::AsyncWriteExt as _;
+use tokio::sync::{mpsc, watch};
+use tokio::task::{AbortHandle, JoinHandle, JoinSet};
+
+use super::command;
+use super::delivery::deliver;
+use super::endpoint::{Listener, Reader, Writer};
+use super::review::{DIRECT_HOST, Reviews};
+use super::stages::{Peer, RunStages};
+use super::stream::{ReportedAddress, Stream};
+use super::wire::{
+    HANDSHAKE_TIMEOUT, HEARTBEAT_INTERVAL, Hello, HookRequest, HookResponse, MAX_LINE_BYTES, PROTOCOL_VERSION,
+    PolicySettings, StageRequest, ToProvider, ToSupervisor, encode_line, secret_batches,
+};
+use crate::configuration::ReportOptions;
+use crate::engine::{Engine, EngineOptions, Outcome};
+use crate::hooks::denial_error;
+use crate::process::{Framing, Piece};
+use crate::protocol::{Action, ShutdownReason};
+use crate::run_state::{CommandFolder, infer_operation};
+use crate::saved_plan::{Invocation, PlanCommand, PlanUsage, is_terraform};
+use crate::{Hook, Moment};
+
+/// How long to wait for providers to disconnect after the command exits.
+const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A callback that prints diagnostics from the end of a stage.
+pub type Tell = Arc<dyn Fn(&Diagnostic) + Send + Sync>;
+
+/// Terraform's parsed JSON output, and a callback that reads all pending output into it.
+pub type Source = (Arc<Stream>, Arc<dyn Fn() + Send + Sync>);
+
+/// Options for a [`Wrapper`].
+pub struct WrapperOptions {
+    /// The engine's options.
+    pub engine: EngineOptions,
+    /// The command's arguments.
+    pub arguments: Vec<String>,
+    /// An unguessable authentication token.
+    pub token: String,
+    /// Prints diagnostics that the host cannot receive.
+    pub tell: Tell,
+    /// Terraform's JSON output, if available.
+    pub stream: Option<Source>,
+}
+
+/// The server that runs the integrations for a whole command.
+pub struct Wrapper {
+    shared: Arc<Shared>,
+    tasks: Vec<JoinHandle<()>>,
+    tell: Tell,
+    /// The command that was passed to [`Self::admit_command`].
+    direct: OnceLock<PlanCommand>,
+}
+
+/// The other end of a connection.
+enum Client {
+    Provider(Peer),
+    Command(CommandFolder),
+}
+
+struct Shared {
+    engine: Arc<Engine>,
+    operation: Arc<RunStages>,
+    reviews: Reviews,
+    terms: PolicySettings,
+    token: String,
+    stream: Option<Source>,
+    next: AtomicU64,
+    /// The outgoing queue of each provider process.
+    connections: Mutex<BTreeMap<u64, LineSender>>,
+    count: watch::Sender<usize>,
+    /// The addresses claimed by in-flight calls.
+    taken: Mutex<AssignedAddresses>,
+}
+
+type LineSender = mpsc::UnboundedSender<Vec<u8>>;
+
+/// Addresses by connection, provider and the number of the request.
+type AssignedAddresses = HashMap<(u64, Arc<str>, u64), ReportedAddress>;
+
+impl Wrapper {
+    /// Starts listening in the run directory.
+    ///
+    /// # Errors
+    /// The socket cannot be created.
+    pub async fn start(options: WrapperOptions) -> io::Result<Self> {
+        Self::start_with_report(options, ReportOptions::default()).await
+    }
+
+    /// Like [`start`](Self::start), with explicit report settings.
+    ///
+    /// # Errors
+    /// The socket cannot be created.
+    pub async fn start_with_report(options: WrapperOptions, report: ReportOptions) -> io::Result<Self> {
+        let WrapperOptions { engine, arguments, token, tell, stream } = options;
+        let listener = Listener::bind(&engine.run, &token).await?;
+        let configuration = engine.configuration.clone();
+        let engine = Engine::with_report(engine, report);
+        let told = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
+        let operation =
+            Arc::new(RunStages::new(Arc::clone(&engine), infer_operation(&arguments), Arc::clone(&tell), told.clone()));
+        let shared = Arc::new(Shared {
+            reviews: Reviews::new(Arc::clone(&engine), Arc::clone(&operation), Arc::clone(&tell)),
+            operation,
+            engine,
+            terms: PolicySettings::from(&configuration),
+            token,
+            stream,
+            next: AtomicU64::new(0),
+            connections: Mutex::default(),
+            count: watch::Sender::new(0),
+            taken: Mutex::default(),
+        });
+        let log: Arc<dyn LogSink> = Arc::new(LatestProviderLog(Arc::downgrade(&shared)));
+        shared.engine.set_log(&log);
+        let mut tasks = vec![tokio::spawn(accept(Arc::clone(&shared), listener))];
+        if let Some(stream) = told {
+            let shared = Arc::clone(&shared);
+            tasks.push(tokio::spawn(async move {
+                loop {
+                    stream.wait_for_summary().await;
+                    shared.operation.on_plan_summary().await;
+                }
+            }));
+        }
+        Ok(Self { shared, tasks, tell, direct: OnceLock::new() })
+    }
+
+    /// Call before starting the command. If it applies a saved plan, integrations check that plan now. Returns whether the
+    /// command may start.
+    ///
+    /// If the command writes a saved plan, its plan events are deferred until [`Self::command_succeeded`].
+    pub async fn admit_command(&self, program: &Path, arguments: &[String]) -> bool {
+        let invocation = Invocation::from(&*std::process::Command::new(program).args(arguments));
+        let Some(command) = PlanCommand::from_invocation(invocation).filter(|_| is_terraform(program)) else {
+            return true;
+        };
+        let (reviews, host) = (&self.shared.reviews, DIRECT_HOST.into());
+        let command = self.direct.get_or_init(|| command);
+        reviews.begin(&host).await;
+        command.usage() == PlanUsage::Writes || reviews.check_file(&host, command, None).await.is_accepted
+    }
+
+    /// Checks the saved plan that the command has written, if any. [`Self::finish`] reports a refusal.
+    pub async fn command_succeeded(&self) {
+        if let Some(command) = self.direct.get().filter(|command| command.usage() == PlanUsage::Writes) {
+            self.shared.reviews.check_file(&DIRECT_HOST.into(), command, None).await;
+        }
+    }
+
+    /// Handles a user interrupt.
+    pub fn interrupt(&self) {
+        self.shared.reviews.interrupt();
+        self.shared.engine.interrupt();
+    }
+
+    /// Completes all stages, shuts down the integrations and closes the report after the command exits. Returns whether a
+    /// hard integration rejected a stage.
+    pub async fn finish(self) -> bool {
+        let mut count = self.shared.count.subscribe();
+        let _ = tokio::time::timeout(DISCONNECT_TIMEOUT, count.wait_for(|count| *count == 0)).await;
+        self.shared.drain_output().await;
+        let refused = self.shared.operation.finish().await;
+        self.shared.engine.shutdown(ShutdownReason::Complete).await;
+        if let Some(warning) = self.shared.engine.report_error() {
+            (self.tell)(warning);
+        }
+        self.tasks.iter().for_each(JoinHandle::abort);
+        refused
+    }
+}
+
+async fn accept(shared: Arc<Shared>, listener: Listener) {
+    // Aborting this task closes every connection.
+    let mut serving = JoinSet::new();
+    loop {
+        while serving.try_join_next().is_some() {}
+        match listener.accept().await {
+            Ok((reader, writer)) => drop(serving.spawn(serve(Arc::clone(&shared), reader, writer))),
+            // Probably a transient shortage of file descriptors.
+            Err(_) => tokio::time::sleep(HEARTBEAT_INTERVAL).await,
+        }
+    }
+}
+
+/// Serves one provider process until it disconnects.
+async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
+    let mut framing = Framing::new(MAX_LINE_BYTES);
+    let welcomed = tokio::time::timeout(HANDSHAKE_TIMEOUT, shared.accept_handshake(&mut framing, &mut reader)).await;
+    let peer = match welcomed {
+        Ok(Ok(Client::Provider(peer))) => peer,
+        Ok(Ok(Client::Command(folder))) => {
+            return command::serve(&shared.reviews, folder, framing, reader, writer).await;
+        }
+        Ok(Err(reason)) => {
+            let _ = writer.write_all(&encode_line(&ToProvider::Refused(reason))).await;
+            let _ = writer.shutdown().await;
+            return;
+        }
+        Err(_) => return,
+    };
+    let (lines, to_write) = mpsc::unbounded_channel();
+    let _ = lines.send(encode_line(&ToProvider::Welcome));
+    shared.connections.lock().insert(peer.connection, lines.clone());
+    shared.count.send_modify(|count| *count += 1);
+    let mut writing = JoinSet::new();
+    writing.spawn(write_loop(writer, to_write));
+    // Instance hooks are cancelled when the provider disconnects.
+    let (mut tasks, mut running) = (JoinSet::new(), HashMap::<u64, AbortHandle>::new());
+    // Run-wide hooks always complete, so that a disconnection cannot discard a denial.
+    let mut lasting = JoinSet::new();
+    let mut secrets_sent = 0;
+    while let Ok(Piece::Line(text)) = framing.next(&mut reader).await {
+        let Ok(message) = serde_json::from_slice::<ToSupervisor>(text) else { break };
+        while tasks.try_join_next().is_some() || lasting.try_join_next().is_some() {}
+        let (shared, peer) = (Arc::clone(&shared), peer.clone());
+        let log_of = |id| -> Arc<dyn LogSink> { Arc::new(RequestLog { lines: lines.clone(), id: Some(id) }) };
+        let answers = lines.clone();
+        let (id, task) = match message {
+            ToSupervisor::Hello(_) | ToSupervisor::Command(_) => break,
+            ToSupervisor::Secrets(secrets) => {
+                shared.engine.known_secrets().import_shared(secrets);
+                continue;
+            }
+            ToSupervisor::SyncSecrets { id } => {
+                for secrets in secret_batches(shared.engine.known_secrets(), &mut secrets_sent) {
+                    let _ = lines.send(encode_line(&ToProvider::Secrets(secrets)));
+                }
+                send_response(&lines, id, Ok(Outcome::default()));
+                continue;
+            }
+            ToSupervisor::Types { id, types } => {
+                send_response(
+                    &lines,
+                    id,
+                    Ok(Outcome { diagnostics: shared.engine.check_filters(types).await, denied: false }),
+                );
+                continue;
+            }
+            ToSupervisor::Interrupt => {
+                shared.engine.interrupt();
+                continue;
+            }
+            ToSupervisor::Cancel { id } => {
+                if let Some(task) = running.remove(&id) {
+                    task.abort();
+                }
+                continue;
+            }
+            ToSupervisor::Ask(ask) => {
+                let (id, log) = (ask.id, log_of(ask.id));
+                let owed = ResponseGuard::new(answers, id);
+                (id, tasks.spawn(async move { owed.respond(shared.call_hook(&peer, *ask, &log).await) }))
+            }
+            ToSupervisor::Stage(stage) => {
+                let (id, log) = (stage.id, log_of(stage.id));
+                let owed = ResponseGuard::new(answers, id);
+                lasting.spawn(async move { owed.respond(Ok(shared.handle_stage(&peer, *stage, &log).await)) });
+                continue;
+            }
+            ToSupervisor::Changes { id } => {
+                let owed = ResponseGuard::new(answers, id);
+                lasting.spawn(async move {
+                    shared.drain_output().await;
+                    shared.operation.before_changes(&peer).await;
+                    // The provider reads the same denial from the run directory, unless it could not be saved.
+                    let denial = shared.engine.run_folder().apply_denied().map(|verdict| denial_error(&verdict));
+                    owed.respond(Ok(Outcome { denied: denial.is_some(), diagnostics: denial.into_iter().collect() }));
+                });
+                continue;
+            }
+        };
+        running.retain(|_, task| !task.is_finished());
+        running.insert(id, task);
+    }
+    tasks.shutdown().await;
+    while lasting.join_next().await.is_some() {}
+    shared.connections.lock().remove(&peer.connection);
+    shared.taken.lock().retain(|(connection, ..), _| *connection != peer.connection);
+    drop(lines);
+    shared.operation.on_disconnect(&peer).await;
+    shared.count.send_modify(|count| *count -= 1);
+    writing.shutdown().await;
+}
+
+/// A guard that sends a response even if the task panics.
+struct ResponseGuard {
+    lines: LineSender,
+    id: u64,
+    is_paid: bool,
+}
+
+impl ResponseGuard {
+    fn new(lines: LineSender, id: u64) -> Self {
+        Self { lines, id, is_paid: false }
+    }
+
+    fn respond(mut self, outcome: Result<Outcome, String>) {
+        self.is_paid = true;
+        send_response(&self.lines, self.id, outcome);
+    }
+}
+
+impl Drop for ResponseGuard {
+    fn drop(&mut self) {
+        // A cancelled request needs no response.
+        if !self.is_paid && std::thread::panicking() {
+            send_response(
+                &self.lines,
+                self.id,
+                Err("`denobridge run` panicked while handling the request; this is a bug in denobridge".to_owned()),
+            );
+        }
+    }
+}
+
+fn send_response(lines: &LineSender, id: u64, outcome: Result<Outcome, String>) {
+    let answer = outcome.map_or_else(
+        |fault| HookResponse { id, fault: Some(fault), ..HookResponse::default() },
+        |outcome| HookResponse::from_outcome(id, outcome),
+    );
+    // The client may have disconnected.
+    let _ = lines.send(encode_line(&ToProvider::Answer(answer)));
+}
+
+async fn write_loop(mut writer: Writer, mut lines: mpsc::UnboundedReceiver<Vec<u8>>) {
+    let mut beats = tokio::time::interval(HEARTBEAT_INTERVAL);
+    let beat = encode_line(&ToProvider::Beat);
+    loop {
+        let written = tokio::select! {
+            next = lines.recv() => match next {
+                Some(line) => writer.write_all(&line).await,
+                None => break,
+            },
+            _ = beats.tick() => writer.write_all(&beat).await,
+        };
+        if written.is_err() {
+            return;
+        }
+    }
+    let _ = writer.shutdown().await;
+}
+
+impl Shared {
+    /// Validates the handshake and identifies the client.
+    async fn accept_handshake(&self, framing: &mut Framing, reader: &mut Reader) -> Result<Client, String> {
+        let Ok(Piece::Line(text)) = framing.next(reader).await else { return Err("no handshake received".to_owned()) };
+        let Hello { form, token, process, terms, command } = match serde_json::from_slice(text) {
+            Ok(ToSupervisor::Hello(hello)) => hello,
+            Ok(ToSupervisor::Command(hello)) if hello.token == self.token => {
+                return Ok(Client::Command(CommandFolder::new(hello.folder.into())));
+            }
+            _ => {
+                let hint = "hint: use the same denobridge version for the command and its providers";
+                return Err(format!("invalid handshake\n{hint}"));
+            }
+        };
+        if form != PROTOCOL_VERSION {
+            return Err(format!(
+                "expected connection protocol version {PROTOCOL_VERSION}, but the provider uses version {form}\n\
+                 hint: use the same denobridge version for the command and its providers"
+            ));
+        }
+        if token != self.token {
+            return Err("invalid authentication token".to_owned());
+        }
+        if terms != self.terms {
+            return Err("the provider loaded a different integration configuration\n\
+                 hint: do not change the configuration file during a run"
+                .to_owned());
+        }
+        let connection = self.next.fetch_add(1, Ordering::Relaxed) + 1;
+        let host = self.reviews.resolve_host(command).unwrap_or_else(|| process.unwrap_or_default().into());
+        Ok(Client::Provider(Peer { connection, host }))
+    }
+
+    /// Handles the start or end of a provider's stage.
+    async fn handle_stage(&self, peer: &Peer, stage: StageRequest, log: &Arc<dyn LogSink>) -> Outcome {
+        if stage.hook == Hook::PlanStageStart && self.reviews.is_applying(&peer.host) {
+            return Outcome::default();
+        }
+        self.operation.handle_stage(peer, stage, log).await
+    }
+
+    /// Calls an instance hook.
+    async fn call_hook(&self, peer: &Peer, ask: HookRequest, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
+        let Some(mut ask) = self.reviews.intercept(&peer.host, ask) else { return Ok(Outcome::default()) };
+        let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut ask.secrets));
+        let planned = self.reviews.amend(peer, &mut ask, &secrets);
+        let located = self.locate(peer, &ask).await.or(planned);
+        deliver(&self.engine, &self.operation, ask, &secrets, located.as_ref(), Some(log)).await
+    }
+
+    /// Looks up the resource's address in Terraform's JSON output.
+    async fn locate(&self, peer: &Peer, ask: &HookRequest) -> Option<ReportedAddress> {
+        let (stream, _) = self.stream.as_ref()?;
+        let key = (peer.connection, Arc::clone(&ask.provider), ask.number);
+        let is_over = ask.hook.moment() == Moment::After;
+        let taken = if is_over { self.taken.lock().remove(&key) } else { None };
+        if taken.is_some() {
+            return taken;
+        }
+        self.drain_output().await;
+        let action = match ask.hook {
+            Hook::PreReadDataSource | Hook::PostReadDataSource => Some("read"),
+            // Terraform announces these operations first. A repeated plan could overlap another resource's operation.
+            Hook::PreApply | Hook::PostApply => ask.action.map(Action::protocol_name),
+            _ => None,
+        };
+        let located = stream.locate(ask.type_name.as_deref()?, ask.resource_id.as_deref(), action)?;
+        if !is_over {
+            self.taken.lock().insert(key, located.clone());
+        }
+        Some(located)
+    }
+
+    /// Reads Terraform's pending output. Blocks while the consumer of this process's stdout is slow.
+    async fn drain_output(&self) {
+        if let Some((_, read)) = &self.stream {
+            let read = Arc::clone(read);
+            let _ = tokio::task::spawn_blocking(move || read()).await;
+        }
+    }
+}
+
+/// Forwards a request's log messages to its provider process.
+struct RequestLog {
+    lines: LineSender,
+    id: Option<u64>,
+}
+
+impl LogSink for RequestLog {
+    fn enabled(&self, _: LogLevel) -> bool {
+        true
+    }
+
+    fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
+        let fields: String = fields.iter().map(|(name, value)| format!(" {name}={value}")).collect();
+        let (level, module, message) = (level.into(), module.to_owned(), format!("{message}{fields}"));
+        let _ = self.lines.send(encode_line(&ToProvider::Log { id: self.id, level, module, message }));
+    }
+}
+
+/// Sends general log messages to the newest provider process, whose log the host displays.
+struct LatestProviderLog(std::sync::Weak<Shared>);
+
+impl LogSink for LatestProviderLog {
+    fn enabled(&self, _: LogLevel) -> bool {
+        true
+    }
+
+    fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
+        let Some(shared) = self.0.upgrade() else { return };
+        let newest = shared.connections.lock().last_key_value().map(|(_, lines)| lines.clone());
+        if let Some(lines) = newest {
+            RequestLog { lines, id: None }.log(level, module, message, fields);
+        }
+    }
+}

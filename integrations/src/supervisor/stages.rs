@@ -1,0 +1,550 @@
+//! Merges the stages of individual provider processes into run-wide stages.
+//!
+//! An integration receives one start event, when the first provider in its scope enters the stage, and one completion event.
+//! A plan completes when the first change starts, Terraform prints its summary, Pulumi closes all preview providers, or the
+//! command exits.
+//!
+//! A script may start several hosts in sequence, for example to plan and then apply. Each host has its own stages.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+
+use denobridge_core::call::LogSink;
+use denobridge_core::{Diagnostic, Diagnostics};
+use tokio::sync::Mutex;
+
+use super::server::Tell;
+use super::stream::Stream;
+use super::wire::StageRequest;
+use crate::Hook;
+use crate::configuration::FailMode;
+use crate::engine::{Engine, HookCall, Label, Outcome, Recipients};
+use crate::protocol::{Counts, Host, HostKind, Operation, Phase, Run, Stage, StageEvent};
+use crate::saved_plan::SavedPlan;
+
+/// Names of integrations, or source addresses of providers.
+type NameSet = BTreeSet<Arc<str>>;
+
+/// A provider process: its connection, and the host that it belongs to.
+#[derive(Clone, Debug)]
+pub(super) struct Peer {
+    pub(super) connection: u64,
+    pub(super) host: Arc<str>,
+}
+
+impl Peer {
+    /// Connections of provider processes are numbered from 1.
+    const SAVED_PLAN: u64 = 0;
+
+    /// Stands in for the providers of `host` while its saved plan is reviewed.
+    pub(super) fn saved_plan(host: &Arc<str>) -> Self {
+        Self { connection: Self::SAVED_PLAN, host: Arc::clone(host) }
+    }
+}
+
+/// The stages of a run.
+pub(super) struct RunStages {
+    engine: Arc<Engine>,
+    /// The operation inferred from the command line.
+    asked_for: Operation,
+    sequence: AtomicU64,
+    hosts: Mutex<Hosts>,
+    /// Prints diagnostics that the host cannot receive.
+    tell: Tell,
+    /// Terraform's JSON output, if available.
+    stream: Option<Arc<Stream>>,
+}
+
+#[derive(Default)]
+struct Hosts {
+    by_process: BTreeMap<Arc<str>, HostProgress>,
+    /// Whether a hard integration has refused at the end of a stage.
+    refused: bool,
+    /// The running commands whose plan stage is completed by a review.
+    reviewed: NameSet,
+    has_reviewed: bool,
+}
+
+/// The progress of one host.
+struct HostProgress {
+    /// The run and host, as reported by the first provider.
+    run: Run,
+    host: Host,
+    connections: BTreeSet<u64>,
+    /// Integrations whose scope includes a provider that has connected.
+    met: BTreeSet<Arc<str>>,
+    initialized: StartEvent,
+    ready: StartEvent,
+    plan: Option<StageProgress>,
+    apply: Option<StageProgress>,
+}
+
+impl HostProgress {
+    fn new(run: Run, host: Host) -> Self {
+        Self {
+            run,
+            host,
+            connections: BTreeSet::new(),
+            met: BTreeSet::new(),
+            initialized: StartEvent::default(),
+            ready: StartEvent::default(),
+            plan: None,
+            apply: None,
+        }
+    }
+}
+
+/// Tracks an event that each integration receives once, for the first provider in its scope.
+#[derive(Default)]
+struct StartEvent {
+    /// Whether any provider has reached the event.
+    has_begun: bool,
+    told: BTreeSet<Arc<str>>,
+    /// A denial, which applies to every provider.
+    refusal: Option<Diagnostics>,
+}
+
+/// A stage.
+struct StageProgress {
+    began: Instant,
+    pass: u32,
+    started: StartEvent,
+    counts: Counts,
+    /// The providers that are in the stage.
+    open: BTreeSet<(u64, Arc<str>)>,
+    /// The providers that have completed it.
+    ended: BTreeSet<Arc<str>>,
+    is_complete: bool,
+    /// The plan file of this stage, which is more exact than `counts`.
+    saved: Option<Arc<SavedPlan>>,
+}
+
+impl StageProgress {
+    fn new(pass: u32) -> Self {
+        Self {
+            began: Instant::now(),
+            pass,
+            started: StartEvent::default(),
+            counts: Counts::default(),
+            open: BTreeSet::new(),
+            ended: BTreeSet::new(),
+            is_complete: false,
+            saved: None,
+        }
+    }
+
+    /// Whether this provider has already completed the stage and no provider is still in it.
+    fn is_complete_for(&self, stage: &StageRequest) -> bool {
+        self.open.is_empty() && self.ended.contains(&stage.provider)
+    }
+
+    /// Whether this starts the second of the two plans in `terraform destroy`.
+    fn starts_second_destroy_plan(&self, asked_for: Operation, stage: &StageRequest) -> bool {
+        asked_for == Operation::Destroy
+            && stage.run.host == HostKind::Terraform
+            && self.pass == 1
+            && !self.is_complete
+            && self.is_complete_for(stage)
+    }
+
+    /// Whether this starts another of the plan and apply cycles in `terraform test`.
+    fn starts_next_test_cycle(&self, stage: &StageRequest) -> bool {
+        stage.is_test && (self.is_complete || self.is_complete_for(stage))
+    }
+
+    /// Whether this is the apply of a host that, unlike Terraform, does not announce it. Under Terraform, a repeated plan
+    /// comes from another configuration of the same provider.
+    fn starts_implicit_apply(&self, asked_for: Operation, stage: &StageRequest) -> bool {
+        asked_for == Operation::Apply
+            && stage.run.host == HostKind::Terraform
+            && stage.host.name != "terraform"
+            && self.is_complete_for(stage)
+    }
+}
+
+impl RunStages {
+    /// Creates a run with no open stages.
+    pub(super) fn new(engine: Arc<Engine>, asked_for: Operation, tell: Tell, stream: Option<Arc<Stream>>) -> Self {
+        Self { engine, asked_for, sequence: AtomicU64::new(0), hosts: Mutex::default(), tell, stream }
+    }
+
+    /// Assigns the run-wide ID, sequence number and operation to an event.
+    pub(super) fn assign_run_fields(&self, run: &mut Run) {
+        run.id = Arc::clone(self.engine.run_folder().id());
+        run.seq = self.sequence.fetch_add(1, Ordering::Relaxed) + 1;
+        run.operation = self.requested_operation(run);
+    }
+
+    /// Handles the start or end of a provider's stage.
+    pub(super) async fn handle_stage(&self, peer: &Peer, stage: StageRequest, log: &Arc<dyn LogSink>) -> Outcome {
+        let mut hosts = self.hosts.lock().await;
+        self.finish_earlier_hosts(&mut hosts, peer).await;
+        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
+        let host = by_process
+            .entry(Arc::clone(&peer.host))
+            .or_insert_with(|| HostProgress::new(stage.run.clone(), stage.host.clone()));
+        if peer.connection != Peer::SAVED_PLAN {
+            host.connections.insert(peer.connection);
+            let all = self.engine.configuration().integrations.iter();
+            host.met.extend(all.filter(|one| one.is_for(&stage.provider)).map(|one| Arc::clone(&one.name)));
+        }
+        let provider = &stage.provider;
+        let key = (peer.connection, Arc::clone(provider));
+        match stage.hook {
+            Hook::InitStageStart => {
+                let mut started = std::mem::take(&mut host.initialized);
+                let outcome = self.start(&mut started, host, &stage, 1, log).await;
+                host.initialized = started;
+                outcome
+            }
+            Hook::InitStageComplete => {
+                let mut started = std::mem::take(&mut host.ready);
+                let outcome = self.start(&mut started, host, &stage, 1, log).await;
+                host.ready = started;
+                outcome
+            }
+            Hook::PlanStageStart => {
+                let asked_for = self.requested_operation(&stage.run);
+                if !reviewed.contains(&peer.host)
+                    && host.plan.as_ref().is_some_and(|walk| walk.starts_second_destroy_plan(asked_for, &stage))
+                {
+                    self.complete_plan(host, refused).await;
+                    host.plan = Some(StageProgress::new(2));
+                }
+                if let Some(walk) = &host.plan
+                    && walk.starts_next_test_cycle(&stage)
+                {
+                    let pass = walk.pass + 1;
+                    self.complete_stages(host, refused).await;
+                    (host.plan, host.apply) = (Some(StageProgress::new(pass)), None);
+                }
+                let mut walk = host.plan.take().unwrap_or_else(|| StageProgress::new(1));
+                let outcome = if walk.is_complete
+                    || (!reviewed.contains(&peer.host) && walk.starts_implicit_apply(asked_for, &stage))
+                {
+                    Outcome::default()
+                } else {
+                    walk.open.insert(key);
+                    self.start(&mut walk.started, host, &stage, walk.pass, log).await
+                };
+                host.plan = Some(walk);
+                outcome
+            }
+            Hook::ApplyStageStart => {
+                self.complete_plan(host, refused).await;
+                let mut walk = host.apply.take().unwrap_or_else(|| StageProgress::new(1));
+                walk.open.insert(key);
+                let outcome = self.start(&mut walk.started, host, &stage, 1, log).await;
+                host.apply = Some(walk);
+                outcome
+            }
+            hook => {
+                let walk = if hook == Hook::PlanStageComplete { &mut host.plan } else { &mut host.apply };
+                if let Some(walk) = walk.as_mut().filter(|walk| !walk.is_complete)
+                    && walk.open.remove(&key)
+                {
+                    walk.ended.insert(Arc::clone(provider));
+                    walk.counts += stage.counts.unwrap_or_default();
+                }
+                Outcome::default()
+            }
+        }
+    }
+
+    /// The operation that the host performs.
+    fn requested_operation(&self, run: &Run) -> Operation {
+        if self.asked_for == Operation::Unknown { run.operation } else { self.asked_for }
+    }
+
+    /// Sends the event to this provider's integrations that have not received it yet.
+    async fn start(
+        &self,
+        started: &mut StartEvent,
+        host: &HostProgress,
+        stage: &StageRequest,
+        pass: u32,
+        log: &Arc<dyn LogSink>,
+    ) -> Outcome {
+        if let Some(refusal) = &started.refusal {
+            return Outcome { diagnostics: refusal.clone(), denied: true };
+        }
+        let all = &self.engine.configuration().integrations;
+        let new: BTreeSet<Arc<str>> = all
+            .iter()
+            .filter(|integration| integration.is_for(&stage.provider) && !started.told.contains(&integration.name))
+            .map(|integration| Arc::clone(&integration.name))
+            .collect();
+        // The first event always goes to the report.
+        if std::mem::replace(&mut started.has_begun, true) && new.is_empty() {
+            return Outcome::default();
+        }
+        let event = self.stage_event(host, stage.hook, pass);
+        let outcome = self.call_hook(host, stage.hook, &new, &event, Some(log)).await;
+        started.told.extend(new);
+        if outcome.denied {
+            started.refusal = Some(outcome.diagnostics.clone());
+        }
+        outcome
+    }
+
+    /// Completes the plan stage before the first change.
+    pub(super) async fn before_changes(&self, peer: &Peer) {
+        let mut hosts = self.hosts.lock().await;
+        let Hosts { by_process, refused, .. } = &mut *hosts;
+        if let Some(host) = by_process.get_mut(&peer.host) {
+            self.complete_plan(host, refused).await;
+        }
+    }
+
+    /// Completes the plan stage after Terraform prints its summary.
+    pub(super) async fn on_plan_summary(&self) {
+        let mut hosts = self.hosts.lock().await;
+        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
+        // The stream covers a single command.
+        if reviewed.is_empty()
+            && let Some(host) =
+                by_process.values_mut().find(|host| host.plan.as_ref().is_some_and(|plan| !plan.is_complete))
+        {
+            self.complete_plan(host, refused).await;
+        }
+    }
+
+    /// Completes a host's plan stage with the contents of its plan file. Returns whether the run is still free of refusals.
+    pub(super) async fn complete_saved_plan(&self, host: &str, plan: Arc<SavedPlan>) -> bool {
+        let mut hosts = self.hosts.lock().await;
+        let Hosts { by_process, refused, .. } = &mut *hosts;
+        if let Some(host) = by_process.get_mut(host)
+            && let Some(walk) = &mut host.plan
+        {
+            walk.saved = Some(plan);
+            // A plan policy also guards providers that are not wrapped.
+            let hooks = [Hook::PrePlan, Hook::PostPlan, Hook::PlanStageComplete, Hook::PreApply];
+            let checks_plans = |name: &&Arc<str>| hooks.iter().any(|hook| self.engine.subscribes(name, *hook));
+            host.met.extend(walk.started.told.iter().filter(checks_plans).cloned());
+            self.complete_plan(host, refused).await;
+        }
+        !*refused
+    }
+
+    /// Leaves the completion of a command's plan stage to its review.
+    pub(super) async fn begin_command(&self, host: &Arc<str>) {
+        let mut hosts = self.hosts.lock().await;
+        hosts.reviewed.insert(Arc::clone(host));
+        hosts.has_reviewed = true;
+    }
+
+    /// Lets the next command, or the end of the run, complete the stages of `host`.
+    pub(super) async fn end_command(&self, host: &str) {
+        self.hosts.lock().await.reviewed.remove(host);
+    }
+
+    /// Makes the run fail, even if its command succeeds.
+    pub(super) async fn mark_failed(&self) {
+        self.hosts.lock().await.refused = true;
+    }
+
+    /// Handles a provider's disconnection.
+    pub(super) async fn on_disconnect(&self, peer: &Peer) {
+        let mut hosts = self.hosts.lock().await;
+        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
+        let Some(host) = by_process.get_mut(&peer.host) else { return };
+        host.connections.remove(&peer.connection);
+        for walk in [&mut host.plan, &mut host.apply].into_iter().flatten() {
+            let has_left = |(connection, _): &&(u64, Arc<str>)| *connection == peer.connection;
+            let left: Vec<_> = walk.open.iter().filter(has_left).cloned().collect();
+            for key in left {
+                walk.open.remove(&key);
+                walk.ended.insert(key.1);
+            }
+        }
+        // Pulumi keeps all providers running until the preview ends.
+        if host.run.host == HostKind::Pulumi
+            && host.connections.is_empty()
+            && host.apply.is_none()
+            && !reviewed.contains(&peer.host)
+        {
+            self.complete_plan(host, refused).await;
+        }
+    }
+
+    /// Completes all stages after the command exits. Returns whether a hard integration rejected one.
+    pub(super) async fn finish(&self) -> bool {
+        let mut hosts = self.hosts.lock().await;
+        let Hosts { by_process, refused, .. } = &mut *hosts;
+        for host in by_process.values_mut() {
+            self.complete_stages(host, refused).await;
+        }
+        self.warn_about_unmatched(&hosts);
+        hosts.refused
+    }
+
+    /// Warns about hard integrations that matched no provider, which is probably a misconfiguration.
+    fn warn_about_unmatched(&self, hosts: &Hosts) {
+        // A plan that failed or is empty says nothing about a scope.
+        let has_plan = hosts
+            .by_process
+            .values()
+            .flat_map(|host| &host.plan)
+            .filter_map(|walk| walk.saved.as_ref())
+            .any(|plan| !plan.providers.is_empty());
+        if self.asked_for == Operation::Unknown || hosts.refused || (hosts.has_reviewed && !has_plan) {
+            return;
+        }
+        let is_met = |name: &Arc<str>| hosts.by_process.values().any(|host| host.met.contains(name));
+        let all = self.engine.configuration().integrations.iter();
+        for absent in all.filter(|one| one.fail_mode == FailMode::Hard && !is_met(&one.name)) {
+            (self.tell)(&Diagnostic::warning(
+                format!("[{}] was not enforced: no provider in its scope connected during this run", absent.name),
+                "hint: check that the integration's `scope` is correct, that the providers are wrapped, and that the command \
+                 does not clear environment variables. To check every provider in `plan`, pass `-out`",
+            ));
+        }
+    }
+
+    /// Completes the open stages of the command's earlier hosts.
+    async fn finish_earlier_hosts(&self, hosts: &mut Hosts, peer: &Peer) {
+        let Hosts { by_process, refused, reviewed, .. } = hosts;
+        if by_process.contains_key(&peer.host) {
+            return;
+        }
+        for (_, host) in
+            by_process.iter_mut().filter(|(name, host)| host.connections.is_empty() && !reviewed.contains(*name))
+        {
+            self.complete_stages(host, refused).await;
+        }
+    }
+
+    async fn complete_plan(&self, host: &mut HostProgress, refused: &mut bool) {
+        if let Some(walk) = host.plan.take() {
+            host.plan = Some(self.complete(host, walk, Hook::PlanStageComplete, refused).await);
+        }
+    }
+
+    /// Completes a host's open stages.
+    async fn complete_stages(&self, host: &mut HostProgress, refused: &mut bool) {
+        self.complete_plan(host, refused).await;
+        if let Some(walk) = host.apply.take() {
+            host.apply = Some(self.complete(host, walk, Hook::ApplyStageComplete, refused).await);
+        }
+    }
+
+    async fn complete(
+        &self,
+        host: &HostProgress,
+        mut walk: StageProgress,
+        hook: Hook,
+        refused: &mut bool,
+    ) -> StageProgress {
+        if std::mem::replace(&mut walk.is_complete, true) {
+            return walk;
+        }
+        let event = || StageEvent {
+            counts: Some(walk.counts),
+            duration_ms: Some(u64::try_from(walk.began.elapsed().as_millis()).unwrap_or(u64::MAX)),
+            summary: Some(walk.counts.summary(hook == Hook::ApplyStageComplete)),
+            changes: self
+                .stream
+                .as_ref()
+                .and_then(|stream| stream.changes())
+                .filter(|_| hook == Hook::PlanStageComplete),
+            ..self.stage_event(host, hook, walk.pass)
+        };
+        let events = match &walk.saved {
+            Some(plan) => {
+                let scopes = self.group_by_scope(plan, &walk.started.told).into_iter();
+                scopes.map(|(scope, names)| (names, plan.summarize(&scope, event()))).collect()
+            }
+            None => vec![(walk.started.told.clone(), event())],
+        };
+        for (names, event) in events {
+            let outcome = self.call_hook(host, hook, &names, &event, None).await;
+            outcome.diagnostics.iter().for_each(|said| (self.tell)(said));
+            *refused |= outcome.denied;
+        }
+        walk
+    }
+
+    /// Groups integrations by the providers of `plan` that are in their scope. The report always gets the whole plan.
+    fn group_by_scope(&self, plan: &SavedPlan, names: &NameSet) -> BTreeMap<NameSet, NameSet> {
+        let mut groups = BTreeMap::from([(plan.providers.clone(), NameSet::new())]);
+        for integration in self.engine.configuration().integrations.iter().filter(|one| names.contains(&one.name)) {
+            groups.entry(plan.providers_in_scope(integration)).or_default().insert(Arc::clone(&integration.name));
+        }
+        groups
+    }
+
+    fn stage_event(&self, host: &HostProgress, hook: Hook, pass: u32) -> StageEvent {
+        let mut run = host.run.clone();
+        self.assign_run_fields(&mut run);
+        run.provider = None;
+        run.pass = pass;
+        (run.stage, run.phase) = match hook {
+            Hook::InitStageStart | Hook::InitStageComplete => (Stage::Init, run.phase),
+            Hook::ApplyStageStart | Hook::ApplyStageComplete => (Stage::Apply, Phase::Apply),
+            _ => (Stage::Plan, Phase::Plan),
+        };
+        StageEvent::new(run)
+    }
+
+    async fn call_hook(
+        &self,
+        host: &HostProgress,
+        hook: Hook,
+        who: &BTreeSet<Arc<str>>,
+        event: &StageEvent,
+        log: Option<&Arc<dyn LogSink>>,
+    ) -> Outcome {
+        let question = HookCall {
+            hook,
+            run: &event.run,
+            host: &host.host,
+            who: Recipients::Named(who),
+            number: 0,
+            type_name: None,
+            id: None,
+            action: None,
+            label: &Label::stage(hook),
+            secrets: None,
+            repeated: false,
+            log,
+        };
+        self.engine.call_stage_hook(&question, event).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::samples;
+
+    fn stage_request(name: &str) -> StageRequest {
+        let sampled = samples().into_iter().find(|(hook, _)| *hook == Hook::PlanStageStart);
+        let Some((hook, crate::protocol::Event::Stage(StageEvent { run, .. }))) = sampled else { panic!("no sample") };
+        let host = Host { name: name.to_owned(), version: None, kind: HostKind::Terraform };
+        StageRequest { id: 1, hook, run, host, provider: "acme/store".into(), counts: None, is_test: false }
+    }
+
+    #[test]
+    fn late_configure_starts_apply_only_for_opentofu() {
+        let mut walk = StageProgress::new(1);
+        assert!(!walk.starts_implicit_apply(Operation::Apply, &stage_request("tofu")), "it is the first");
+        walk.ended.insert("acme/store".into());
+        assert!(walk.starts_implicit_apply(Operation::Apply, &stage_request("tofu")));
+        assert!(!walk.starts_implicit_apply(Operation::Apply, &stage_request("terraform")));
+        assert!(!walk.starts_implicit_apply(Operation::Plan, &stage_request("tofu")));
+        walk.open.insert((1, "acme/other".into()));
+        assert!(!walk.starts_implicit_apply(Operation::Apply, &stage_request("tofu")), "somebody is still at it");
+    }
+
+    #[test]
+    fn only_destroy_plans_twice() {
+        let mut walk = StageProgress::new(1);
+        walk.ended.insert("acme/store".into());
+        assert!(walk.starts_second_destroy_plan(Operation::Destroy, &stage_request("terraform")));
+        assert!(!walk.starts_second_destroy_plan(Operation::Apply, &stage_request("terraform")));
+        walk.pass = 2;
+        assert!(!walk.starts_second_destroy_plan(Operation::Destroy, &stage_request("terraform")));
+    }
+}

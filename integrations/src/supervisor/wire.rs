@@ -1,0 +1,290 @@
+//! The protocol between provider processes and `denobridge run`: one JSON object per line.
+//!
+//! The client sends [`Hello`] and receives [`ToProvider::Welcome`]. Responses carry the request's ID and may arrive in any
+//! order.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use denobridge_core::call::LogLevel;
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use crate::Hook;
+use crate::configuration::{Configuration, Dynamic, FailMode, Integration, Values};
+use crate::engine::Outcome;
+use crate::protocol::{Action, Counts, Host, Run};
+use crate::redaction::{KnownSecrets, Secret};
+
+/// The protocol version, which must match on both sides.
+pub(super) const PROTOCOL_VERSION: u32 = 3;
+
+/// The maximum line length in bytes, which fits several views of the largest event.
+pub(super) const MAX_LINE_BYTES: usize = 128 << 20;
+
+/// The maximum number of secrets per line.
+const MAX_SECRETS_PER_LINE: usize = 500;
+
+/// The handshake timeout.
+pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The heartbeat interval.
+pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+
+/// From a provider process.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum ToSupervisor {
+    Hello(Hello),
+    /// The handshake of a process that runs a checked command. See [`super::command`].
+    Command(CommandHello),
+    /// New secrets to redact.
+    Secrets(Vec<Secret>),
+    /// Requests the secrets of the other processes. They arrive before the response.
+    SyncSecrets {
+        id: u64,
+    },
+    Ask(Box<HookRequest>),
+    Stage(Box<StageRequest>),
+    /// Completes the plan stage before the first change.
+    Changes {
+        id: u64,
+    },
+    /// Checks the integrations' filters against a provider's types.
+    Types {
+        id: u64,
+        types: Vec<Arc<str>>,
+    },
+    /// Cancels a request.
+    Cancel {
+        id: u64,
+    },
+    /// The host was interrupted.
+    Interrupt,
+}
+
+/// To a provider process.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum ToProvider {
+    Welcome,
+    /// The handshake was rejected for this reason.
+    Refused(String),
+    /// A line for the log of a request, or of the process.
+    Log {
+        id: Option<u64>,
+        level: Level,
+        module: String,
+        message: String,
+    },
+    /// Secrets of the run that this process has not received yet.
+    Secrets(Vec<Secret>),
+    Answer(HookResponse),
+    /// A heartbeat.
+    Beat,
+}
+
+/// The client's handshake.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Hello {
+    pub(super) form: u32,
+    pub(super) token: String,
+    /// The unique name of the host process, on platforms that expose parent processes.
+    pub(super) process: Option<String>,
+    pub(super) terms: PolicySettings,
+    /// The name of the checked command that started the provider, or an empty string. Older providers omit it.
+    #[serde(default)]
+    pub(super) command: Option<Arc<str>>,
+}
+
+/// The handshake of a checked command.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct CommandHello {
+    pub(super) token: String,
+    pub(super) folder: std::ffi::OsString,
+}
+
+/// A call to an instance hook.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct HookRequest {
+    pub(super) id: u64,
+    pub(super) hook: Hook,
+    pub(super) run: Run,
+    pub(super) host: Host,
+    /// The provider's source address.
+    pub(super) provider: Arc<str>,
+    /// The provider's request number.
+    pub(super) number: u64,
+    pub(super) type_name: Option<Arc<str>>,
+    /// The resource's ID, regardless of visibility settings.
+    pub(super) resource_id: Option<String>,
+    pub(super) action: Option<Action>,
+    pub(super) label: String,
+    /// The secrets that apply only to this request.
+    pub(super) secrets: Vec<Secret>,
+    pub(super) repeated: bool,
+    /// The payloads, one per view.
+    pub(super) messages: Vec<Json>,
+    /// The payload index for each integration.
+    pub(super) views: Vec<(Arc<str>, usize)>,
+    /// The payload index for the report.
+    pub(super) report: Option<usize>,
+}
+
+/// The start or end of a provider's stage.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct StageRequest {
+    pub(super) id: u64,
+    pub(super) hook: Hook,
+    pub(super) run: Run,
+    pub(super) host: Host,
+    pub(super) provider: Arc<str>,
+    /// The provider's totals, at the end of a stage.
+    pub(super) counts: Option<Counts>,
+    /// Whether the host runs `terraform test`, which can plan and apply repeatedly.
+    pub(super) is_test: bool,
+}
+
+/// The response to a request.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct HookResponse {
+    pub(super) id: u64,
+    pub(super) denied: bool,
+    pub(super) diagnostics: Vec<WireDiagnostic>,
+    /// The error that prevented calling the integrations.
+    pub(super) fault: Option<String>,
+}
+
+/// A diagnostic.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct WireDiagnostic {
+    is_error: bool,
+    summary: String,
+    detail: String,
+}
+
+/// A log level.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Level {
+    Trace,
+    Debug,
+    Info,
+    Warn,
+    Error,
+}
+
+/// The settings that control visibility and enforcement. Both sides load the file separately, and a mismatch could expose
+/// hidden values to an integration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct PolicySettings {
+    has_report: bool,
+    integrations: Vec<IntegrationSettings>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct IntegrationSettings {
+    name: Arc<str>,
+    hooks: Option<BTreeSet<Hook>>,
+    providers: Vec<String>,
+    is_hard: bool,
+    values: String,
+    attributes: Option<Vec<String>>,
+    dynamic: String,
+    replan_events: bool,
+}
+
+impl From<&Configuration> for PolicySettings {
+    fn from(configuration: &Configuration) -> Self {
+        let integrations =
+            configuration.integrations.iter().map(|integration| IntegrationSettings::from(&**integration)).collect();
+        Self { has_report: configuration.report.is_some(), integrations }
+    }
+}
+
+impl From<&Integration> for IntegrationSettings {
+    fn from(integration: &Integration) -> Self {
+        let values = match integration.values {
+            Values::None => "none",
+            Values::Redacted => "redacted",
+            Values::Full => "full",
+        };
+        let dynamic = match integration.dynamic {
+            Dynamic::Walk => "walk",
+            Dynamic::Omit => "omit",
+        };
+        Self {
+            name: Arc::clone(&integration.name),
+            hooks: integration.hooks.clone(),
+            providers: integration.providers.clone(),
+            is_hard: integration.fail_mode == FailMode::Hard,
+            values: values.to_owned(),
+            attributes: integration.attributes.clone(),
+            dynamic: dynamic.to_owned(),
+            replan_events: integration.replan_events,
+        }
+    }
+}
+
+impl HookResponse {
+    pub(super) fn from_outcome(id: u64, outcome: Outcome) -> Self {
+        let said = |one: Diagnostic| WireDiagnostic {
+            is_error: one.severity == Severity::Error,
+            summary: one.summary,
+            detail: one.detail,
+        };
+        let diagnostics = outcome.diagnostics.into_iter().map(said).collect();
+        Self { id, denied: outcome.denied, diagnostics, fault: None }
+    }
+
+    pub(super) fn into_outcome(self) -> Result<Outcome, String> {
+        if let Some(fault) = self.fault {
+            return Err(fault);
+        }
+        let diagnostic = |said: WireDiagnostic| {
+            let make = if said.is_error { Diagnostic::error } else { Diagnostic::warning };
+            make(said.summary, said.detail)
+        };
+        let diagnostics: Diagnostics = self.diagnostics.into_iter().map(diagnostic).collect();
+        Ok(Outcome { diagnostics, denied: self.denied })
+    }
+}
+
+impl From<LogLevel> for Level {
+    fn from(level: LogLevel) -> Self {
+        match level {
+            LogLevel::Trace => Self::Trace,
+            LogLevel::Debug => Self::Debug,
+            LogLevel::Info => Self::Info,
+            LogLevel::Warn => Self::Warn,
+            LogLevel::Error => Self::Error,
+        }
+    }
+}
+
+impl From<Level> for LogLevel {
+    fn from(level: Level) -> Self {
+        match level {
+            Level::Trace => Self::Trace,
+            Level::Debug => Self::Debug,
+            Level::Info => Self::Info,
+            Level::Warn => Self::Warn,
+            Level::Error => Self::Error,
+        }
+    }
+}
+
+/// The shared secrets added since `cursor`, in batches of one line each.
+pub(super) fn secret_batches(known: &KnownSecrets, cursor: &mut usize) -> Vec<Vec<Secret>> {
+    known.export_shared(cursor).chunks(MAX_SECRETS_PER_LINE).map(<[Secret]>::to_vec).collect()
+}
+
+/// A message as a line.
+pub(super) fn encode_line(message: &impl Serialize) -> Vec<u8> {
+    // Cannot fail: all map keys are strings.
+    let mut line = serde_json::to_vec(message).unwrap_or_default();
+    line.push(b'\n');
+    line
+}

@@ -1,0 +1,121 @@
+//! Searches the source of an existing program for the identifiers of its resources and for configuration keys.
+
+use std::collections::{HashMap, HashSet};
+use std::path::Path;
+
+use denobridge_process::user_file;
+use serde_yaml_ng::Value as Yaml;
+
+use crate::program::{token_class, token_module};
+
+const SEARCH_DEPTH: usize = 4;
+const EXTENSIONS: [&str; 9] = ["cs", "fs", "go", "java", "js", "py", "ts", "yaml", "yml"];
+const IGNORED_FOLDERS: [&str; 7] = ["bin", "node_modules", "obj", "sdks", "target", "vendor", "venv"];
+
+#[derive(Default)]
+pub(super) struct ExistingProgram {
+    /// By class and name.
+    identifiers: HashMap<(String, String), String>,
+    /// The words that have the form of a generated configuration key.
+    keys: HashSet<String>,
+}
+
+impl ExistingProgram {
+    pub fn read(folder: &Path) -> Self {
+        let mut program = Self::default();
+        program.add_folder(folder, SEARCH_DEPTH);
+        program
+    }
+
+    pub fn identifier(&self, token: &str, name: &str) -> Option<&String> {
+        self.identifiers.get(&(qualified_class(token), name.to_owned()))
+    }
+
+    pub fn identifiers(&self) -> impl Iterator<Item = &String> {
+        self.identifiers.values()
+    }
+
+    pub fn reads_key(&self, key: &str) -> bool {
+        self.keys.contains(key)
+    }
+
+    fn add_folder(&mut self, folder: &Path, depth: usize) {
+        for path in std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            let extension = name.rsplit('.').next().unwrap_or_default();
+            let is_yaml = matches!(&*name, "Main.yaml" | "Pulumi.yaml" | "Pulumi.yml");
+            if name.starts_with('.') || IGNORED_FOLDERS.contains(&&*name) || (name.starts_with("Pulumi.") && !is_yaml) {
+                continue;
+            }
+            if depth > 0 && path.is_dir() {
+                self.add_folder(&path, depth - 1);
+            } else if let Some(Ok(text)) = EXTENSIONS.contains(&extension).then(|| user_file::read_text(&path)) {
+                let words = text.split(|it: char| !it.is_ascii_alphanumeric() && !matches!(it, '-' | '_'));
+                self.keys.extend(words.filter(|word| word.contains('-')).map(str::to_owned));
+                self.identifiers.extend(if is_yaml { scan_yaml(&text) } else { scan_code(&text) });
+            }
+        }
+    }
+}
+
+/// The class with its module, because several modules can have a class of the same name.
+fn qualified_class(token: &str) -> String {
+    token_module(token).into_iter().chain([token_class(token)]).collect::<Vec<_>>().join(".")
+}
+
+type Declarations = Vec<((String, String), String)>;
+
+fn scan_yaml(text: &str) -> Declarations {
+    let program: Yaml = serde_yaml_ng::from_str(text).unwrap_or_default();
+    let declared = |(key, resource): (&Yaml, &Yaml)| {
+        let name = resource["name"].as_str().map(|name| name.replace("$$", "$")).or(key.as_str().map(str::to_owned))?;
+        Some(((qualified_class(resource["type"].as_str()?), name), key.as_str()?.to_owned()))
+    };
+    program["resources"].as_mapping().into_iter().flatten().filter_map(declared).collect()
+}
+
+/// Finds statements of the form `IDENTIFIER = package.Class("name"`, with an optional module.
+fn scan_code(text: &str) -> Declarations {
+    let declared = |(position, _): (usize, &str)| {
+        let (target, call) = text[..position].rsplit('\n').next()?.split_once('=')?;
+        let identifier = target.trim_end().rsplit(' ').next()?;
+        // Python appends an underscore to a module whose name is a keyword.
+        let class = call.split_once('.')?.1.replace("_.", ".");
+        Some(((class, parse_string_literal(text[position + 1..].trim_start())?), identifier.to_owned()))
+    };
+    text.match_indices('(').filter_map(declared).collect()
+}
+
+/// The value of the string literal that `text` starts with, if only its quotes and backslashes are escaped.
+fn parse_string_literal(text: &str) -> Option<String> {
+    let mut characters = text.chars();
+    let (quote, mut value) = (characters.next().filter(|it| matches!(it, '"' | '\''))?, String::new());
+    loop {
+        match characters.next().filter(|it| *it != '\n')? {
+            '\\' => value.push(characters.next()?),
+            end if end == quote => return Some(value),
+            other => value.push(other),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn qualified_class_includes_module() {
+        let expected = [((qualified_class("aws:lambda/alias:Alias"), "a".to_owned()), "live".to_owned())];
+        assert_eq!(scan_yaml("resources:\n  live: {type: 'aws:lambda:Alias', name: a}"), expected);
+        assert_eq!(scan_code("live = aws.lambda_.Alias('a')"), expected);
+        assert_ne!(scan_code("const live = new aws.kms.Alias('a', {});"), expected);
+    }
+
+    #[test]
+    fn finds_identifiers_in_each_language() {
+        let expected = [(("Pet".to_owned(), r#"a["b"]"#.to_owned()), "renamed".to_owned())];
+        assert_eq!(scan_yaml("resources:\n  renamed: {type: 'random:Pet', name: 'a[\"b\"]'}"), expected);
+        assert_eq!(scan_code("renamed = random.Pet(\n    'a[\"b\"]',\n    length=f(1),\n)"), expected);
+        assert_eq!(scan_code(r#"export const renamed = new random.Pet("a[\"b\"]", {});"#), expected);
+    }
+}

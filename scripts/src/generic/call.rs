@@ -1,0 +1,261 @@
+//! Calls a script on behalf of a component and converts the response.
+
+use std::sync::{Arc, LazyLock};
+
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::mask::Secrets;
+use denobridge_core::url::redact_urls;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::Context;
+use serde_json::{Value as Json, json};
+
+use super::messages::{DiagnosticConverter, ScriptMethod};
+use super::response::{InvalidResponse, Response};
+use super::runtime::{Scripts, permissions};
+use super::values;
+use denobridge_deno::object_id::ReportedId;
+use denobridge_deno::{CallOptions, ProgressSink, ScriptError, ScriptErrorKind, ScriptSpec, Transport};
+
+/// The attributes that control how a script runs. Changing one calls the script, like a change of props.
+pub(super) const SCRIPT_ATTRIBUTES: [&str; 4] = ["path", "config_file", "permissions", "transport"];
+
+/// Validates a configuration without calling the script.
+pub(super) fn validate(config: &Value) -> Diagnostics {
+    let (path, transport) = (attribute(config, "path"), attribute(config, "transport"));
+    let no_path = (path.as_str() == Some("")).then_some(("path", ScriptErrorKind::NoPath));
+    let unknown_transport = Transport::parse(transport.as_str()).err();
+    let unknown_transport = unknown_transport.map(|error| ("transport", ScriptErrorKind::UnknownTransport(error)));
+    let errors = no_path.into_iter().chain(unknown_transport).map(|(name, kind)| {
+        let error = ScriptError { script: String::new(), method: None, kind };
+        let advice = error.advice().map(|advice| format!("\n\nhint: {advice}")).unwrap_or_default();
+        let detail = format!("{}{advice}", error.detail());
+        Diagnostic::error(error.summary(), detail).at(Path::root().attribute(name))
+    });
+    errors.chain(validate_permissions(config).err()).chain(warn_unrestricted_permissions(config)).collect()
+}
+
+/// Validates the `permissions` of a configuration or an import.
+pub(super) fn validate_permissions(object: &Value) -> Result<(), Diagnostic> {
+    Ok(permissions(object).validate(".".as_ref())?)
+}
+
+fn warn_unrestricted_permissions(config: &Value) -> Option<Diagnostic> {
+    let permissions = permissions(config);
+    let entry = permissions.amounts_to_all()?;
+    let detail = if entry == "all" {
+        "The entry \"all\" grants every permission.\n\n\
+         hint: list the permissions that the script needs, or set `all = true` to grant full access"
+            .to_owned()
+    } else {
+        format!(
+            "The unrestricted {entry:?} permission allows the script to bypass all other restrictions.\n\n\
+             hint: restrict it with \"{entry}=…\", or set `all = true` to grant full access"
+        )
+    };
+    let path = Path::root().attribute("permissions").attribute("allow");
+    Some(Diagnostic::warning("Permission grants full access", detail).at(path))
+}
+
+/// One call of a script.
+pub(super) struct ScriptCall<'c> {
+    context: &'c Context,
+    /// The scripts of the configured provider.
+    pub scripts: Arc<Scripts>,
+    pub spec: ScriptSpec,
+    pub operation: ScriptMethod,
+    /// The component's attributes, for resolving paths in diagnostics.
+    object: Value,
+    secrets: Secrets,
+    progress: Option<ProgressSink>,
+    reported_id: Option<ReportedId>,
+    /// The params that the configuration omits.
+    left_out: Vec<&'static str>,
+}
+
+impl<'c> ScriptCall<'c> {
+    /// `object` identifies the script. Secrets in `object` and `others` are redacted.
+    pub fn new(
+        context: &'c Context,
+        operation: ScriptMethod,
+        object: &Value,
+        others: &[&Value],
+    ) -> Result<Self, Diagnostic> {
+        let scripts = configured_scripts(context, operation)?;
+        let owner = scripts.owner.clone();
+        Self::with_scripts(context, scripts, operation, object, others).map_err(|error| {
+            let advice = owner.and_then(|owner| owner.hint(&error));
+            operation.call_failed(&error, advice)
+        })
+    }
+
+    /// Like [`Self::new`], but without a configured provider.
+    pub fn with_scripts(
+        context: &'c Context,
+        scripts: Arc<Scripts>,
+        operation: ScriptMethod,
+        object: &Value,
+        others: &[&Value],
+    ) -> Result<Self, ScriptError> {
+        let spec = scripts.spec(object)?;
+        let mut secrets = Secrets::default();
+        for value in others.iter().copied().chain([object]) {
+            secrets.add_all(attribute(value, "sensitive_state"));
+            secrets.add_all(attribute(value, "write_only_props"));
+            secrets.add_marked(value);
+        }
+        let left_out = if attribute(object, "props").is_null() { vec!["props", "nextProps"] } else { Vec::new() };
+        Ok(Self {
+            context,
+            scripts,
+            spec,
+            operation,
+            object: object.clone(),
+            secrets,
+            progress: None,
+            reported_id: None,
+            left_out,
+        })
+    }
+
+    /// Records whether the prior object had props.
+    pub fn with_prior(mut self, prior: &Value) -> Self {
+        if attribute(prior, "props").is_null() {
+            self.left_out.push("currentProps");
+        }
+        self
+    }
+
+    /// Sends progress to `progress` instead of the operation's progress sink.
+    pub fn with_progress(mut self, progress: ProgressSink) -> Self {
+        self.progress = Some(progress);
+        self
+    }
+
+    /// Stores an ID that the script reports during the call in `reported_id`.
+    pub fn with_reported_id(mut self, reported_id: &ReportedId) -> Self {
+        self.reported_id = Some(reported_id.clone());
+        self
+    }
+
+    /// Whether the script depends on provider settings that are unknown until apply.
+    pub async fn needs_unknown_settings(&self) -> bool {
+        self.scripts.needs_unknown_settings(self.context, &self.spec).await
+    }
+
+    /// Adds secrets to redact from logs and messages.
+    pub fn with_secrets(mut self, secrets: &Secrets) -> Self {
+        self.secrets.extend(secrets);
+        self
+    }
+
+    /// Sends the request and returns the raw response.
+    pub async fn send(&self, params: &Json) -> Result<Json, ScriptError> {
+        let options = CallOptions {
+            secrets: self.secrets.clone(),
+            progress: self.progress.clone(),
+            left_out: self.left_out.clone(),
+            ..CallOptions::default()
+        };
+        self.scripts
+            .call(self.context, &self.spec, self.operation.method(), params, options, self.reported_id.clone())
+            .await
+    }
+
+    /// Sends the request and parses the response.
+    pub async fn request(&self, params: &Json) -> Result<(Response, Diagnostics), Diagnostic> {
+        let json = self.send(params).await.map_err(|error| self.call_failed(&error))?;
+        self.parse(json, &[])
+    }
+
+    /// Parses a response. `unknown` lists the paths of unknown values in the request.
+    pub fn parse(&self, json: Json, unknown: &[Vec<Json>]) -> Result<(Response, Diagnostics), Diagnostic> {
+        let mut response = Response::parse(json).map_err(|wrong| self.invalid_response(&wrong))?;
+        if let Some((open, secret)) = self.operation.result_fields() {
+            response.repair(open, secret);
+        }
+        let diagnostics = self.diagnostics(&response, unknown);
+        Ok((response, diagnostics))
+    }
+
+    /// The diagnostics of a response or of a listed object.
+    pub fn diagnostics(&self, response: &Response, unknown: &[Vec<Json>]) -> Diagnostics {
+        // A malformed diagnostic must not discard the response, which may contain an object's ID.
+        let (reported, wrong) = response.diagnostics();
+        let reports = DiagnosticConverter {
+            call: self.context.call(),
+            script: &self.spec.script,
+            object: &self.object,
+            secrets: &self.secrets,
+            unknown,
+            whole_paths: self.scripts.owner.is_some(),
+        };
+        let mut diagnostics = reports.convert_all(reported);
+        wrong.iter().for_each(|wrong| diagnostics.push(self.invalid_response(wrong)));
+        diagnostics
+    }
+
+    /// Adds the response's results to `object`.
+    pub fn with_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
+        let none = Value::null(Type::Dynamic);
+        let value = |member| response.value(member, &none).map_err(|wrong| self.invalid_response(&wrong));
+        let (result, sensitive) = (value("result")?, value("sensitiveResult")?);
+        Ok(object.with_attribute("result", result).with_attribute("sensitive_result", sensitive))
+    }
+
+    /// Reports an error for `done: false`. An omitted `done` counts as success.
+    pub fn check_done(&self, response: &Response, diagnostics: &mut Diagnostics) -> Result<(), Diagnostic> {
+        let done = response.get_bool("done").map_err(|wrong| self.invalid_response(&wrong))?;
+        if done == Some(false) && !diagnostics.has_errors() {
+            diagnostics.push(self.contract_violation("did not complete the operation: it returned `done: false`."));
+        }
+        Ok(())
+    }
+
+    /// The diagnostic for a failed call.
+    pub fn call_failed(&self, error: &ScriptError) -> Diagnostic {
+        // Deno decides which kinds exist, but its usage error names a flag that the user never wrote.
+        let (permissions, detail) = (&self.spec.permissions, error.detail());
+        for (list, entries) in [("allow", &permissions.allow), ("deny", &permissions.deny)] {
+            let mut kinds = entries.iter().filter_map(|entry| entry.split('=').next());
+            let is_rejected = |kind: &&str| {
+                ['=', '\''].iter().any(|end| detail.contains(&format!("unexpected argument '--{list}-{kind}{end}")))
+            };
+            if let Some(Err(problem)) = kinds.find(is_rejected).map(super::permission::check_permission) {
+                let detail = format!("Invalid entry in `permissions.{list}`: {problem}");
+                return Diagnostic::error("Unknown permission", detail).at(Path::root().attribute("permissions"));
+            }
+        }
+        let advice = self.scripts.owner.as_ref().and_then(|owner| owner.hint(error));
+        self.operation.call_failed(error, advice)
+    }
+
+    /// The diagnostic for an invalid response.
+    pub fn invalid_response(&self, wrong: &InvalidResponse) -> Diagnostic {
+        self.operation.invalid_response(&redact_urls(&self.spec.script), wrong)
+    }
+
+    /// The diagnostic for a contract violation. `what` follows the script's name.
+    pub fn contract_violation(&self, what: impl std::fmt::Display) -> Diagnostic {
+        self.operation.error(format!("Script {} {what}", redact_urls(&self.spec.script)))
+    }
+}
+
+/// The scripts of the configured provider.
+pub(super) fn configured_scripts(context: &Context, operation: ScriptMethod) -> Result<Arc<Scripts>, Diagnostic> {
+    context.provider_data().ok_or_else(|| operation.error("The provider has not been configured yet."))
+}
+
+/// An attribute of an object, or null if it is missing.
+pub(crate) fn attribute<'v>(object: &'v Value, name: &str) -> &'v Value {
+    static NULL: LazyLock<Value> = LazyLock::new(|| Value::null(Type::Dynamic));
+    object.attribute(name).unwrap_or(&NULL)
+}
+
+/// The props to send. JSON-RPC scripts expect an object even if none is configured. HTTP scripts expect null instead,
+/// so the omission is passed separately.
+pub(super) fn props_json(object: &Value) -> Json {
+    match attribute(object, "props") {
+        props if props.is_null() => json!({}),
+        props => values::to_json(props),
+    }
+}

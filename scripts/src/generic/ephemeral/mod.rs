@@ -1,0 +1,216 @@
+//! `denobridge_ephemeral_resource`: a temporary resource that a script opens, renews and closes during a run.
+
+mod leases;
+mod renewal;
+
+use async_trait::async_trait;
+use denobridge_core::cty::Value;
+use denobridge_core::mask::Secrets;
+use denobridge_core::provider::Deferred;
+use denobridge_core::schema::Schema;
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
+use denobridge_framework::erased::{ErasedEphemeralResource, Opened, Renewed};
+use denobridge_framework::{Context, PrivateData, PrivateDataError};
+use serde_json::{Value as Json, json};
+
+use super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, configured_scripts, props_json};
+use super::messages::ScriptMethod;
+use super::{schema, values};
+
+pub(crate) use leases::Leases;
+
+/// Private data keys: the script's data, its run settings and the lease ID.
+mod key {
+    pub const DATA: &str = "data";
+    pub const SCRIPT: &str = "script";
+    pub const LEASE: &str = "lease";
+}
+
+/// The generic ephemeral resource.
+pub(crate) struct ScriptEphemeral;
+
+#[async_trait]
+impl ErasedEphemeralResource for ScriptEphemeral {
+    fn schema(&self) -> Schema {
+        schema::ephemeral_resource()
+    }
+
+    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
+        super::call::validate(config)
+    }
+
+    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
+        open(context, config, private).await.unwrap_or_else(|diagnostic| failed_open(diagnostic.into()))
+    }
+
+    async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
+        renew(context, private)
+            .await
+            .unwrap_or_else(|diagnostic| Renewed { renew_at: None, diagnostics: diagnostic.into() })
+    }
+
+    async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {
+        close(context, private).await.unwrap_or_else(Into::into)
+    }
+}
+
+fn failed_open(diagnostics: Diagnostics) -> Opened {
+    Opened { diagnostics, ..Opened::default() }
+}
+
+async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Result<Opened, Diagnostic> {
+    let unknown = configured_scripts(context, ScriptMethod::Open)?.settings_are_unknown();
+    if unknown && context.client_capabilities().deferral_allowed {
+        return Ok(Opened { deferred: Some(Deferred::ProviderConfigUnknown), ..Opened::default() });
+    }
+    let call = ScriptCall::new(context, ScriptMethod::Open, &config, &[])?;
+    let pin = call.scripts.pin(&call.spec);
+    let (response, mut diagnostics) = call.request(&json!({ "props": props_json(&config) })).await?;
+    if diagnostics.has_errors() {
+        return Ok(failed_open(diagnostics));
+    }
+    // The resource is open now, so it must be closed even if the response is invalid.
+    let data = response.get("privateData").cloned().unwrap_or_default();
+    let lease = Lease { key: random_key(), script: script_settings(&config), data };
+    lease.write(private).map_err(|error| ScriptMethod::Open.error(error.to_string()))?;
+    call.scripts.leases.record_open(&lease.key, pin);
+    let outcome = renewal::renewal_time(&call, &response)
+        .map_err(|wrong| call.invalid_response(&wrong))
+        .and_then(|(renew_at, warning)| Ok((call.with_results(&response, config)?, renew_at, warning)));
+    match outcome {
+        Ok((result, renew_at, warning)) => {
+            diagnostics.extend(warning);
+            Ok(Opened { result: Some(result), renew_at, deferred: None, diagnostics })
+        }
+        Err(error) => {
+            diagnostics.push(error);
+            diagnostics.extend(close(context, private).await.unwrap_or_else(Into::into));
+            Ok(failed_open(diagnostics))
+        }
+    }
+}
+
+async fn renew(context: &Context, private: &mut PrivateData) -> Result<Renewed, Diagnostic> {
+    let lease = Lease::read(private, ScriptMethod::Renew)?;
+    let leases = &configured_scripts(context, ScriptMethod::Renew)?.leases;
+    let outcome = renew_lease(context, private, &lease).await;
+    match &outcome {
+        Ok((_, diagnostics)) if diagnostics.has_errors() => leases.record_failure(&lease.key, diagnostics.clone()),
+        Ok(_) => {}
+        Err(diagnostic) => leases.record_failure(&lease.key, diagnostic.clone().into()),
+    }
+    outcome.map(|(renew_at, diagnostics)| Renewed { renew_at, diagnostics })
+}
+
+async fn renew_lease(
+    context: &Context,
+    private: &mut PrivateData,
+    lease: &Lease,
+) -> Result<(Option<std::time::SystemTime>, Diagnostics), Diagnostic> {
+    let call = lease.call(context, ScriptMethod::Renew)?;
+    let (response, mut diagnostics) = call.request(&lease.params(&call)).await?;
+    if diagnostics.has_errors() {
+        return Ok((None, diagnostics));
+    }
+    let data = response.get("privateData").cloned();
+    if let Some(data) = &data {
+        private.set(key::DATA, data).map_err(|error| ScriptMethod::Renew.error(error.to_string()))?;
+    }
+    call.scripts.leases.record_renewal(&lease.key, data);
+    let (renew_at, warning) = renewal::renewal_time(&call, &response).map_err(|wrong| call.invalid_response(&wrong))?;
+    diagnostics.extend(warning);
+    Ok((renew_at, diagnostics))
+}
+
+async fn close(context: &Context, private: &PrivateData) -> Result<Diagnostics, Diagnostic> {
+    let lease = Lease::read(private, ScriptMethod::Close)?;
+    let call = lease.call(context, ScriptMethod::Close)?;
+    let params = lease.params(&call);
+    // Removing the lease releases its pin before the script receives `close`.
+    let _pin = call.scripts.pin(&call.spec);
+    let mut diagnostics = renewal_failures(call.scripts.leases.close(&lease.key));
+    match call.send(&params).await {
+        Ok(json) => {
+            let (response, said) = call.parse(json, &[])?;
+            diagnostics.extend(said);
+            call.check_done(&response, &mut diagnostics)?;
+        }
+        Err(error) if error.is_method_not_found() => {}
+        Err(error) => diagnostics.push(call.call_failed(&error)),
+    }
+    Ok(diagnostics)
+}
+
+/// Terraform hides failed renewals, so they are reported on close. They become warnings because the resource is no
+/// longer in use.
+fn renewal_failures(failures: Diagnostics) -> Diagnostics {
+    let told = failures.into_iter().map(|mut failure| {
+        failure.severity = Severity::Warning;
+        failure.detail = format!("The last renewal failed before the resource was closed.\n\n{}", failure.detail);
+        failure
+    });
+    told.collect()
+}
+
+/// How the script is run, as plain JSON.
+fn script_settings(config: &Value) -> Json {
+    let attributes = SCRIPT_ATTRIBUTES.map(|name| (name.to_owned(), values::to_json(attribute(config, name))));
+    Json::Object(attributes.into_iter().collect())
+}
+
+fn random_key() -> String {
+    format!("{:032x}", rand::random::<u128>())
+}
+
+/// The decoded private data.
+struct Lease {
+    key: String,
+    script: Json,
+    /// The script's private data, or null.
+    data: Json,
+}
+
+impl Lease {
+    fn read(private: &PrivateData, operation: ScriptMethod) -> Result<Self, Diagnostic> {
+        let failed = |error: PrivateDataError| operation.error(error.to_string());
+        let lost = || operation.error("The private data of the ephemeral resource is missing.");
+        Ok(Self {
+            key: private.get(key::LEASE).map_err(failed)?.ok_or_else(lost)?,
+            script: private.get(key::SCRIPT).map_err(failed)?.ok_or_else(lost)?,
+            data: private.get(key::DATA).map_err(failed)?.unwrap_or_default(),
+        })
+    }
+
+    fn write(&self, private: &mut PrivateData) -> Result<(), PrivateDataError> {
+        private.set(key::LEASE, &self.key)?;
+        private.set(key::SCRIPT, &self.script)?;
+        private.set(key::DATA, &self.data)
+    }
+
+    fn call<'c>(&self, context: &'c Context, operation: ScriptMethod) -> Result<ScriptCall<'c>, Diagnostic> {
+        let script = values::from_json(&self.script).map_err(|error| operation.error(error.to_string()))?;
+        let call = ScriptCall::new(context, operation, &script, &[])?;
+        let mut secrets = Secrets::default();
+        let data = call.scripts.leases.latest_data(&self.key);
+        collect_strings(data.as_ref().unwrap_or(&self.data), &mut secrets);
+        Ok(call.with_secrets(&secrets))
+    }
+
+    /// The params of `renew` and `close`: the latest private data, if any.
+    fn params(&self, call: &ScriptCall<'_>) -> Json {
+        match call.scripts.leases.latest_data(&self.key).unwrap_or_else(|| self.data.clone()) {
+            Json::Null => json!({}),
+            data => json!({ "privateData": data }),
+        }
+    }
+}
+
+/// Any string in private data may be a secret.
+fn collect_strings(json: &Json, found: &mut Secrets) {
+    match json {
+        Json::String(text) => found.add_text(text),
+        Json::Array(items) => items.iter().for_each(|item| collect_strings(item, found)),
+        Json::Object(members) => members.values().for_each(|item| collect_strings(item, found)),
+        Json::Null | Json::Bool(_) | Json::Number(_) => {}
+    }
+}

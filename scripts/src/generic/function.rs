@@ -1,0 +1,186 @@
+//! `provider::denobridge::call`: calls a function that a script defines.
+//!
+//! Terraform calls functions on an unconfigured provider. Under every host, the script therefore runs with the Deno
+//! from the environment, no permissions and no provider configuration.
+
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
+
+use async_trait::async_trait;
+use denobridge_core::call::LogLevel;
+use denobridge_core::cty::{PathStep, Type, Value};
+use denobridge_core::provider::FunctionError;
+use denobridge_core::schema::{Description, DescriptionKind, FunctionParameter, FunctionSignature};
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
+use denobridge_framework::Context;
+use denobridge_framework::erased::{ErasedFunction, argument_error};
+use serde_json::{Value as Json, json};
+
+use super::call::ScriptCall;
+use super::messages::ScriptMethod;
+use super::runtime::{HintProvider, Runtime, Scripts};
+use super::settings::Settings;
+use super::values;
+use denobridge_deno::{ScriptError, ScriptErrorKind};
+
+/// Parameter positions, for argument errors.
+mod argument {
+    pub const PATH: usize = 0;
+    pub const FUNCTION: usize = 1;
+    pub const FIRST_VARIADIC: usize = 2;
+}
+
+/// The generic function.
+pub(crate) struct ScriptFunction {
+    runtime: Runtime,
+    deno: Option<PathBuf>,
+    owner: Option<Arc<dyn HintProvider>>,
+    scripts: OnceLock<Arc<Scripts>>,
+}
+
+impl ScriptFunction {
+    /// `deno` overrides the Deno from the environment.
+    pub fn new(runtime: Runtime, deno: Option<PathBuf>) -> Self {
+        Self { runtime, deno, owner: None, scripts: OnceLock::new() }
+    }
+
+    /// Lets `owner` supply the hints for script errors.
+    pub fn with_hints(self, owner: Arc<dyn HintProvider>) -> Self {
+        Self { owner: Some(owner), ..self }
+    }
+
+    fn scripts(&self, context: &Context) -> Result<Arc<Scripts>, Diagnostic> {
+        if let Some(scripts) = self.scripts.get() {
+            return Ok(Arc::clone(scripts));
+        }
+        let deno = self.deno.as_ref().map(|path| ("deno_binary_path", Value::string(path.to_string_lossy())));
+        let settings = Settings::read(&Value::object(deno))?;
+        let scripts = self.scripts.get_or_init(|| {
+            let mut scripts = self.runtime.scripts(settings, context.call().log_sink());
+            scripts.owner.clone_from(&self.owner);
+            Arc::new(scripts)
+        });
+        Ok(Arc::clone(scripts))
+    }
+}
+
+#[async_trait]
+impl ErasedFunction for ScriptFunction {
+    fn signature(&self) -> FunctionSignature {
+        let text = |text: &str| Description { text: text.to_owned(), kind: DescriptionKind::Markdown };
+        let parameter = |name: &str, ty, description| FunctionParameter {
+            name: name.into(),
+            allow_null: ty == Type::Dynamic,
+            ty,
+            allow_unknown: false,
+            description: text(description),
+        };
+        FunctionSignature {
+            parameters: vec![
+                parameter(
+                    "path",
+                    Type::String,
+                    "The path or URL of the script, in the same format as a resource's `path`.",
+                ),
+                parameter("function", Type::String, "The name of the function to call."),
+            ],
+            variadic: Some(parameter("arguments", Type::Dynamic, "The arguments to pass to the function.")),
+            returns: Type::Dynamic,
+            summary: "Calls a function defined by a script".to_owned(),
+            description: text(
+                "Calls a function defined by a Deno script. The script runs without permissions, and the result \
+                 must depend only on the arguments.",
+            ),
+            deprecation: None,
+        }
+    }
+
+    async fn call(&self, context: &Context, arguments: Vec<Value>) -> Result<Value, FunctionError> {
+        let scripts = self.scripts(context).map_err(|diagnostic| diagnostics_to_error(diagnostic.into()))?;
+        let mut arguments = arguments.into_iter();
+        let mut next = || arguments.next().unwrap_or_else(|| Value::null(Type::Dynamic));
+        let (path, function) = (next(), next());
+        let object = Value::object([("path", path), ("function", function), ("arguments", Value::tuple(arguments))]);
+        call(context, scripts, &object).await
+    }
+}
+
+async fn call(context: &Context, scripts: Arc<Scripts>, object: &Value) -> Result<Value, FunctionError> {
+    let member = |name: &str| object.attribute(name).map_or(Json::Null, values::to_json);
+    let params = json!({ "function": member("function"), "arguments": member("arguments") });
+    let owner = scripts.owner.clone();
+    let failed = |error| call_error(&error, owner.as_deref());
+    let call = ScriptCall::with_scripts(context, scripts, ScriptMethod::CallFunction, object, &[]).map_err(failed)?;
+    let json = call.send(&params).await.map_err(failed)?;
+    let said = |diagnostic: Diagnostic| diagnostics_to_error(diagnostic.into());
+    let (response, diagnostics) = call.parse(json, &[]).map_err(said)?;
+    for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
+        // Functions cannot return warnings.
+        context.call().log(LogLevel::Warn, "script", &format!("{}: {}", warning.summary, warning.detail));
+    }
+    if diagnostics.has_errors() {
+        return Err(diagnostics_to_error(diagnostics));
+    }
+    response.value("result", &Value::null(Type::Dynamic)).map_err(|wrong| said(call.invalid_response(&wrong)))
+}
+
+/// The error for a failed call.
+fn call_error(error: &ScriptError, owner: Option<&dyn HintProvider>) -> FunctionError {
+    let advice = owner.and_then(|owner| owner.hint(error)).or_else(|| error_hint(error));
+    let advice = advice.map(|advice| format!("\n\n{advice}")).unwrap_or_default();
+    let text = format!("{}.\n\n{}{advice}", error.summary(), error.detail());
+    let about_script = matches!(error.kind, ScriptErrorKind::Missing { .. }) || error.is_method_not_found();
+    function_error(&text, about_script.then_some(argument::PATH))
+}
+
+fn error_hint(error: &ScriptError) -> Option<String> {
+    match &error.kind {
+        ScriptErrorKind::Deno(_) => Some(
+            "Functions run before the provider is configured, so they ignore `deno_binary_path`.\n\n\
+             hint: install Deno 2 on PATH, or set DENOBRIDGE_DENO to the path of the executable"
+                .to_owned(),
+        ),
+        ScriptErrorKind::PermissionDenied { .. } => Some(
+            "Functions run before the provider is configured and have no permissions.\n\n\
+             hint: to read external data, use `denobridge_datasource` and set its `permissions`"
+                .to_owned(),
+        ),
+        ScriptErrorKind::Refused { .. } if error.is_method_not_found() => {
+            Some("hint: implement the \"call\" method in the script".to_owned())
+        }
+        _ => error.advice().map(|advice| format!("hint: {advice}")),
+    }
+}
+
+/// Terraform embeds the text in a sentence and adds the full stop.
+fn function_error(text: &str, argument: Option<usize>) -> FunctionError {
+    let text = text.trim_end_matches('.');
+    match argument {
+        Some(argument) => argument_error(argument, text),
+        None => FunctionError { text: text.to_owned(), argument: None },
+    }
+}
+
+/// Joins errors into one, attributed to the argument of the first.
+fn diagnostics_to_error(diagnostics: Diagnostics) -> FunctionError {
+    let errors: Vec<Diagnostic> =
+        diagnostics.into_iter().filter(|diagnostic| diagnostic.severity == Severity::Error).collect();
+    let text = errors.iter().map(|error| match error.detail.as_str() {
+        "" => error.summary.clone(),
+        detail => format!("{}: {detail}", error.summary),
+    });
+    function_error(&text.collect::<Vec<_>>().join("\n\n"), errors.first().and_then(argument_position))
+}
+
+fn argument_position(error: &Diagnostic) -> Option<usize> {
+    let mut steps = error.attribute.steps().iter();
+    match steps.next()? {
+        PathStep::Attribute(name) if **name == *"path" => Some(argument::PATH),
+        PathStep::Attribute(name) if **name == *"function" => Some(argument::FUNCTION),
+        PathStep::Attribute(name) if **name == *"arguments" => match steps.next()? {
+            PathStep::Index(index) => Some(argument::FIRST_VARIADIC + usize::try_from(*index).ok()?),
+            _ => None,
+        },
+        _ => None,
+    }
+}

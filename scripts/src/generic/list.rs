@@ -1,0 +1,120 @@
+//! The `denobridge_resource` list resource: finds existing objects with a script's `list` method.
+//!
+//! Results are paginated, so they stream to the host and unneeded pages are never requested.
+
+use async_trait::async_trait;
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::empty_block;
+use denobridge_core::schema::Schema;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::Context;
+use denobridge_framework::erased::{ErasedListResource, ListQuery, ListSink, Listed};
+use serde_json::{Value as Json, json};
+
+use super::call::{ScriptCall, attribute, props_json};
+use super::messages::ScriptMethod;
+use super::response::{Response, type_mismatch};
+use super::{resource, schema};
+
+/// The generic list resource.
+pub(crate) struct ScriptList;
+
+#[async_trait]
+impl ErasedListResource for ScriptList {
+    fn schema(&self) -> Schema {
+        schema::list_resource()
+    }
+
+    async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
+        list(context, query, found).await.unwrap_or_else(Into::into)
+    }
+}
+
+async fn list(context: &Context, query: ListQuery, found: &ListSink) -> Result<Diagnostics, Diagnostic> {
+    super::call::validate_permissions(&query.config)?;
+    let call = ScriptCall::new(context, ScriptMethod::List, &query.config, &[])?;
+    let mut left = usize::try_from(query.limit).ok().filter(|limit| *limit > 0);
+    let (mut said, mut cursor) = (Diagnostics::new(), Json::Null);
+    loop {
+        let (response, diagnostics) = call
+            .request(&json!({
+                "props": props_json(&query.config),
+                "includeObject": query.include_object,
+                "limit": left,
+                "cursor": cursor,
+            }))
+            .await?;
+        let failed = diagnostics.has_errors();
+        said.extend(diagnostics);
+        if failed {
+            return Ok(said);
+        }
+        for (index, object) in page_objects(&call, &response)?.into_iter().enumerate() {
+            if left == Some(0) || !found.push(parse_list_item(&call, &query, index, object)?).await {
+                return Ok(said);
+            }
+            left = left.map(|left| left - 1);
+        }
+        match response.get("cursor") {
+            None => return Ok(said),
+            Some(_) if left == Some(0) => return Ok(said),
+            Some(next) if *next == cursor => {
+                return Err(call.contract_violation(
+                    "returned an unchanged `cursor` from \"list\", which would cause an infinite loop.\n\n\
+                     hint: omit `cursor` on the last page",
+                ));
+            }
+            Some(next) => cursor = next.clone(),
+        }
+    }
+}
+
+/// The objects of a page.
+fn page_objects(call: &ScriptCall<'_>, response: &Response) -> Result<Vec<Json>, Diagnostic> {
+    match response.get("objects") {
+        Some(Json::Array(objects)) => Ok(objects.clone()),
+        Some(other) => Err(call.invalid_response(&type_mismatch("objects", "an array", other))),
+        None => Err(call.contract_violation(
+            "did not return `objects` from \"list\".\n\nhint: return an empty array if there are no results",
+        )),
+    }
+}
+
+fn parse_list_item(call: &ScriptCall<'_>, query: &ListQuery, index: usize, json: Json) -> Result<Listed, Diagnostic> {
+    let refused = |wanted, found: &Json, member: &str| {
+        call.invalid_response(&type_mismatch(format!("objects[{index}]{member}"), wanted, found))
+    };
+    let Json::Object(_) = &json else { return Err(refused("an object", &json, "")) };
+    let item = Response::parse(json).map_err(|wrong| call.invalid_response(&wrong))?;
+    let Ok(Some(id)) = item.id() else {
+        return Err(refused("a non-empty string or a number", item.get("id").unwrap_or(&Json::Null), ".id"));
+    };
+    let display_name =
+        item.get_str("displayName").map_err(|wrong| call.invalid_response(&wrong))?.unwrap_or(&id).to_owned();
+    let mut diagnostics = call.diagnostics(&item, &[]);
+    let is_whole = item.get("props").is_some() || item.get("state").is_some();
+    let object = (query.include_object && is_whole).then(|| build_object(call, &query.config, &item, &id));
+    let object = object.transpose().unwrap_or_else(|diagnostic| {
+        diagnostics.push(diagnostic);
+        None
+    });
+    let identity = resource::identity::from_object(&query.config, &Value::string(&id));
+    Ok(Listed { identity, display_name, object, diagnostics })
+}
+
+/// The object as `read` would return it.
+fn build_object(call: &ScriptCall<'_>, config: &Value, item: &Response, id: &str) -> Result<Value, Diagnostic> {
+    let value = |member| item.value(member, &Value::null(Type::Dynamic)).map_err(|wrong| call.invalid_response(&wrong));
+    let parts = [
+        ("id", Value::string(id)),
+        ("path", attribute(config, "path").clone()),
+        ("config_file", attribute(config, "config_file").clone()),
+        ("permissions", attribute(config, "permissions").clone()),
+        ("transport", attribute(config, "transport").clone()),
+        ("props", value("props")?),
+        ("state", value("state")?),
+        ("sensitive_state", value("sensitiveState")?),
+    ];
+    let nothing = empty_block(&schema::resource().block);
+    Ok(parts.into_iter().fold(nothing, |object, (name, value)| object.with_attribute(name, value)))
+}

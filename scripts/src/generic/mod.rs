@@ -1,0 +1,132 @@
+//! The generic provider: Terraform components that run any Deno script by its path.
+//!
+//! ```text
+//! resource, data_source, ephemeral, action, function, list ─► call ─► runtime ─► deno::Pool ─► script
+//!    │  values       cty ↔ JSON, keeping types and exact numbers
+//!    │  response     typed access to response fields
+//!    │  messages     script errors and diagnostics, formatted for users
+//!    └─ write_only   detects changed secrets without storing them
+//! ```
+//!
+//! Scripts use JSON-RPC over stdio. denobridge extends the Go provider's contract with optional request fields:
+//! - `read` receives the stored `state` and `sensitiveState`.
+//! - `modifyPlan` receives `unknownPaths` if `nextProps` has unknown values, which are sent as null. Each path is
+//!   `"nextProps"` followed by field names (strings) and indexes (numbers). If the props are entirely unknown,
+//!   `nextProps` is `{}` and the only path is `["nextProps"]`.
+//!
+//! `modifyPlan` may also return `plannedState`, so that dependent resources can be planned. `create` or `update` must
+//! then return that state.
+
+mod action;
+mod additions;
+mod call;
+mod configuration;
+mod data_source;
+mod ephemeral;
+mod function;
+mod import_id;
+mod list;
+mod messages;
+pub(crate) mod permission;
+mod resource;
+mod response;
+mod runtime;
+mod schema;
+mod schema_calls;
+pub(crate) mod sensitive_fields;
+mod settings;
+#[doc(hidden)]
+pub mod traffic;
+mod unknown_settings;
+pub(crate) mod values;
+mod write_only;
+
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use denobridge_core::{Diagnostics, Provider};
+use denobridge_framework::provider::Configured;
+use denobridge_framework::{BuildError, ConfigureContext, ProviderBuilder};
+
+#[doc(hidden)]
+pub use resource::ScriptResource;
+pub use runtime::{HintProvider, Runtime};
+
+// Used by typed components.
+pub(crate) use action::ScriptAction;
+pub(crate) use additions::Additions;
+pub(crate) use call::attribute;
+pub(crate) use data_source::ScriptDataSource;
+pub(crate) use ephemeral::ScriptEphemeral;
+pub(crate) use function::ScriptFunction;
+pub(crate) use list::ScriptList;
+pub(crate) use messages::{display_location, truncate_path};
+pub(crate) use resource::{
+    PlanResponse, VERSION, is_imported, is_unfinished, mark_imported, plan_with_script, planned_defaults,
+};
+pub(crate) use runtime::Scripts;
+pub(crate) use schema::{permissions as permissions_schema, provider as provider_schema};
+pub(crate) use schema_calls::{evaluate, migrate_state};
+pub(crate) use settings::Settings;
+pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
+
+/// The provider's name, which prefixes all its type names.
+pub const PROVIDER_NAME: &str = denobridge_core::well_known::PLUGIN_NAME;
+/// Terraform's name of the resource, and of the list resource that finds its objects.
+pub const RESOURCE: &str = "denobridge_resource";
+/// Terraform's name of the data source.
+pub const DATA_SOURCE: &str = "denobridge_datasource";
+/// Terraform's name of the ephemeral resource.
+pub const EPHEMERAL_RESOURCE: &str = "denobridge_ephemeral_resource";
+/// Terraform's name of the function.
+pub const FUNCTION: &str = "call";
+/// Terraform's name of the action.
+pub const ACTION: &str = "denobridge_action";
+/// The provider setting that specifies an integrations file.
+#[doc(hidden)]
+pub const INTEGRATIONS_SETTING: &str = "integrations";
+
+/// Process-level options of the generic provider.
+#[derive(Clone, Default)]
+pub struct ScriptedOptions {
+    /// Owns the script processes. Keep a clone to shut them down.
+    pub runtime: Runtime,
+    /// The Deno executable for functions, which have no provider configuration. Defaults to the environment's.
+    pub deno: Option<PathBuf>,
+}
+
+/// Builds the generic provider.
+///
+/// # Errors
+/// Only on a bug in denobridge, because the components are fixed.
+pub fn provider(options: ScriptedOptions) -> Result<Arc<dyn Provider>, BuildError> {
+    let ScriptedOptions { runtime, deno } = options;
+    let functions = function::ScriptFunction::new(runtime.clone(), deno);
+    let provider = ProviderBuilder::new(PROVIDER_NAME)
+        .config_schema(schema::provider())
+        .validate(|config| settings::Settings::read(config).err().map(Into::into).unwrap_or_default())
+        .configure(move |context| {
+            let runtime = runtime.clone();
+            async move { configure(&runtime, &context) }
+        })
+        .resource(RESOURCE, Box::new(resource::ScriptResource))
+        .data_source(DATA_SOURCE, Box::new(data_source::ScriptDataSource))
+        .ephemeral_resource(EPHEMERAL_RESOURCE, Box::new(ephemeral::ScriptEphemeral))
+        .list_resource(RESOURCE, Box::new(list::ScriptList))
+        .function(FUNCTION, Box::new(functions))
+        .action(ACTION, Box::new(action::ScriptAction))
+        .build()?;
+    Ok(Arc::new(provider))
+}
+
+fn configure(runtime: &Runtime, context: &ConfigureContext) -> Configured {
+    let settings = match settings::Settings::read(&context.config) {
+        Ok(settings) => settings,
+        Err(diagnostic) => return Configured { data: None, diagnostics: diagnostic.into() },
+    };
+    let scripts = runtime.scripts(settings, context.call.log_sink());
+    Configured { data: Some(Arc::new(scripts)), diagnostics: Diagnostics::new() }
+}

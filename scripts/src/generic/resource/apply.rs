@@ -1,0 +1,218 @@
+//! Creating, updating and deleting.
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::same_value;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::erased::{Create, Delete, Update};
+use denobridge_framework::{Context, Outcome, PrivateData};
+use serde_json::{Value as Json, json};
+
+use super::super::call::{ScriptCall, attribute, props_json};
+use super::super::messages::{ScriptMethod, with_note};
+use super::super::response::{InvalidResponse, Response};
+use super::super::values;
+use super::super::write_only::{self, Change};
+use super::{STATES, VERSION, has_same_script_inputs, script_digest, unfinished};
+use denobridge_deno::ScriptError;
+use denobridge_deno::object_id::ReportedId;
+
+pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+    let Create { config, planned, private } = request;
+    let reported = ReportedId::default();
+    let call = ScriptCall::new(context, ScriptMethod::Create, &planned, &[&config])?.with_reported_id(&reported);
+    let mut params = json!({ "props": props_json(&planned) });
+    add_write_only(&mut params, "writeOnlyProps", &config);
+    let (id, response, mut diagnostics) = match call.send(&params).await {
+        Ok(json) => {
+            let (response, mut diagnostics) =
+                call.parse(json, &[]).unwrap_or_else(|invalid| (Response::default(), invalid.into()));
+            (created_id(&call, &response, reported.get(), &mut diagnostics), response, diagnostics)
+        }
+        Err(error) => failed_create(&call, &error, reported.get()),
+    };
+    let Some(id) = id else { return Ok(Outcome { state: None, diagnostics }) };
+    let planned = planned.with_attribute("id", Value::string(id));
+    let object = with_states(&call, &response, planned, None, &mut diagnostics);
+    if let Err(error) = write_only::store_hash(private, attribute(&config, "write_only_props")) {
+        diagnostics.push(ScriptMethod::Create.error(error.to_string()));
+    }
+    if diagnostics.has_errors()
+        && let Err(error) = unfinished::mark(private)
+    {
+        diagnostics.push(ScriptMethod::Create.error(error.to_string()));
+    }
+    let version = attribute(&object, "write_only_props_version");
+    let object = if version.is_known() { object } else { object.with_attribute(VERSION, Value::number(1)) };
+    Ok(Outcome { state: Some(script_digest::resolve_unknown(object)), diagnostics })
+}
+
+/// The result of a failed call. The object exists if the script reported its ID or a damaged response contains it.
+fn failed_create(
+    call: &ScriptCall<'_>,
+    error: &ScriptError,
+    reported: Option<String>,
+) -> (Option<String>, Response, Diagnostics) {
+    let mut failed = call.call_failed(error);
+    let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned);
+    let id = id.or(reported);
+    if let Some(id) = &id {
+        let note = format!("The script reported the ID {id:?}, so the object is stored in the state.");
+        failed.detail = with_note(&failed.detail, &note);
+    }
+    (id, Response::default(), failed.into())
+}
+
+/// The new object's ID. An object with an ID exists and must be stored, even if the response is otherwise invalid.
+fn created_id(
+    call: &ScriptCall<'_>,
+    response: &Response,
+    reported: Option<String>,
+    diagnostics: &mut Diagnostics,
+) -> Option<String> {
+    match response.id() {
+        Ok(Some(id)) => return Some(id),
+        Ok(None) => {
+            if reported.is_none() && !diagnostics.has_errors() {
+                diagnostics.push(call.contract_violation(
+                    "did not return an `id` from \"create\", so the object cannot be managed. If the object was \
+                     created, delete it manually.\n\n\
+                     hint: return a non-empty string or a number as `id`",
+                ));
+            }
+        }
+        Err(wrong) => diagnostics.push(call.invalid_response(&wrong)),
+    }
+    reported
+}
+
+pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+    let Update { config, prior, planned, private } = request;
+    let call = ScriptCall::new(context, ScriptMethod::Update, &planned, &[&config, &prior])?.with_prior(&prior);
+    // A state that may change is unknown in the plan, unless the script has planned it.
+    let states_stay = STATES.iter().all(|name| same_value(attribute(&planned, name), attribute(&prior, name)));
+    let version_stays = same_value(attribute(&planned, VERSION), attribute(&prior, VERSION));
+    let script_stays =
+        has_same_script_inputs(&call.scripts, &prior, &planned) && !script_digest::has_changed(&prior, &planned);
+    if states_stay && version_stays && script_stays && !unfinished::is_marked(private) {
+        return Ok(Outcome::of(script_digest::resolve_unknown(planned)));
+    }
+    let mut params = json!({
+        "id": values::to_json(attribute(&prior, "id")),
+        "nextProps": props_json(&planned),
+        "currentProps": props_json(&prior),
+        "currentState": values::to_json(attribute(&prior, "state")),
+        "currentSensitiveState": values::to_json(attribute(&prior, "sensitive_state")),
+    });
+    add_write_only(&mut params, "nextWriteOnlyProps", &config);
+    let (response, mut diagnostics) = call.request(&params).await?;
+    if diagnostics.has_errors() {
+        return Ok(Outcome { state: None, diagnostics });
+    }
+    unfinished::clear(private);
+    reject_changed_id(&call, &response, &prior, &mut diagnostics);
+    let object = with_states(&call, &response, planned, Some(&prior), &mut diagnostics);
+    let object = script_digest::resolve_unknown(with_version(object, &prior, &config, private)?);
+    Ok(Outcome { state: Some(object), diagnostics })
+}
+
+fn reject_changed_id(call: &ScriptCall<'_>, response: &Response, prior: &Value, diagnostics: &mut Diagnostics) {
+    let id = attribute(prior, "id").as_str().unwrap_or_default();
+    match response.id() {
+        Ok(None) => {}
+        Ok(Some(answered)) if answered == id => {}
+        Ok(Some(answered)) => diagnostics.push(call.contract_violation(format_args!(
+            "returned the ID {answered:?} from \"update\", but the object's ID is {id:?}. An update cannot change \
+             the ID, so the original is kept.\n\n\
+             hint: to replace the object, return `requiresReplacement: true` from \"modifyPlan\""
+        ))),
+        Err(wrong) => diagnostics.push(call.invalid_response(&wrong)),
+    }
+}
+
+/// The version of the write-only props after an update, and their new hash.
+fn with_version(object: Value, prior: &Value, config: &Value, private: &mut PrivateData) -> Result<Value, Diagnostic> {
+    let props = attribute(config, "write_only_props");
+    let failed = |error: denobridge_framework::PrivateDataError| ScriptMethod::Update.error(error.to_string());
+    let change = write_only::compare(private, props).map_err(failed)?;
+    if change != Change::Unchanged {
+        write_only::store_hash(private, props).map_err(failed)?;
+    }
+    if attribute(&object, VERSION).is_known() {
+        return Ok(object);
+    }
+    let version = match change {
+        Change::Unchanged => attribute(prior, VERSION).clone(),
+        Change::Changed | Change::Unknown => next_version(prior),
+    };
+    Ok(object.with_attribute(VERSION, version))
+}
+
+/// The version after a change.
+pub(super) fn next_version(prior: &Value) -> Value {
+    let version = attribute(prior, VERSION).as_number().and_then(denobridge_core::cty::Number::to_i64);
+    Value::number(version.unwrap_or(0).saturating_add(1))
+}
+
+/// Adds the response's states to the object. An invalid state becomes null and causes an error.
+fn with_states(
+    call: &ScriptCall<'_>,
+    response: &Response,
+    planned: Value,
+    prior: Option<&Value>,
+    diagnostics: &mut Diagnostics,
+) -> Value {
+    let mut object = planned;
+    for (member, name) in [("state", "state"), ("sensitiveState", "sensitive_state")] {
+        let expected = attribute(&object, name).clone();
+        // Planned and unchanged values keep their types.
+        let like =
+            if expected.is_known() { &expected } else { prior.map_or(&expected, |prior| attribute(prior, name)) };
+        let value = response.value(member, like).unwrap_or_else(|wrong: InvalidResponse| {
+            diagnostics.push(call.invalid_response(&wrong));
+            Value::null(Type::Dynamic)
+        });
+        let (expected, value) = resolve_unknown_fields(expected, value);
+        if expected.is_known() && !same_value(&value, &expected) && !diagnostics.has_errors() {
+            let method = call.operation.method();
+            diagnostics.push(call.contract_violation(format_args!(
+                "returned a `{member}` from \"{method}\" that differs from the `plannedState` of \"modifyPlan\". \
+                 Dependent resources were planned with incorrect values.\n\n\
+                 hint: return a value in `plannedState` only if it cannot change during apply"
+            )));
+        }
+        object = object.with_attribute(name, value);
+    }
+    object
+}
+
+/// Completes a partly planned state from the returned one. A field that was planned as unknown must exist, if only as null.
+fn resolve_unknown_fields(planned: Value, returned: Value) -> (Value, Value) {
+    let fields = planned.as_entries().into_iter().flatten();
+    let unknown: Vec<_> = fields.filter(|(_, field)| !field.is_known()).map(|(name, _)| name.clone()).collect();
+    unknown.into_iter().fold((planned, returned), |(planned, returned), name| {
+        let field = attribute(&returned, &name).clone();
+        (planned.with_attribute(name.clone(), field.clone()), returned.with_attribute(name, field))
+    })
+}
+
+pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
+    let prior = &request.prior;
+    let call = ScriptCall::new(context, ScriptMethod::Delete, prior, &[])?;
+    let (response, mut diagnostics) = call
+        .request(&json!({
+            "id": values::to_json(attribute(prior, "id")),
+            "props": props_json(prior),
+            "state": values::to_json(attribute(prior, "state")),
+            "sensitiveState": values::to_json(attribute(prior, "sensitive_state")),
+        }))
+        .await?;
+    call.check_done(&response, &mut diagnostics)?;
+    Ok(diagnostics)
+}
+
+fn add_write_only(params: &mut Json, member: &str, config: &Value) {
+    let props = attribute(config, "write_only_props");
+    if let (Json::Object(members), false) = (params, props.is_null()) {
+        members.insert(member.to_owned(), values::to_json(props));
+    }
+}

@@ -1,0 +1,80 @@
+//! Defaults from `modifiedProps`. The script receives them in its props; the `props` attribute stays as configured.
+
+use denobridge_core::cty::Value;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::erased::{Create, Delete, Read, Update};
+use denobridge_framework::{Context, Outcome, PrivateData};
+
+use super::super::Additions;
+use super::super::call::attribute;
+use super::super::messages::ScriptMethod;
+use super::{apply, read};
+
+/// The private data key of the defaults that the object has.
+const APPLIED: &str = "default_props";
+/// The key of the defaults that it will have, if `modifyPlan` was called. A failed update must keep the old ones.
+const PLANNED: &str = "planned_default_props";
+
+/// Discards the defaults of an earlier plan.
+pub(super) fn start_plan(private: &mut PrivateData) {
+    private.remove(PLANNED);
+}
+
+pub(super) fn plan(private: &mut PrivateData, defaults: &Additions) -> Result<(), Diagnostic> {
+    if defaults.is_empty() && !private.contains(APPLIED) {
+        return Ok(());
+    }
+    private.set(PLANNED, defaults).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
+}
+
+/// The defaults that the object will have after the planned change.
+pub(crate) fn planned_defaults(private: &PrivateData) -> Additions {
+    Additions::load(private, if private.contains(PLANNED) { PLANNED } else { APPLIED })
+}
+
+/// A stored object with its defaults.
+pub(super) fn with_stored_defaults(object: &Value, private: &PrivateData) -> Value {
+    with_defaults(object, &Additions::load(private, APPLIED))
+}
+
+fn with_defaults(object: &Value, defaults: &Additions) -> Value {
+    object.clone().with_attribute("props", defaults.apply_to(attribute(object, "props")))
+}
+
+pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+    let Create { config, planned, private } = request;
+    let request = Create { config, planned: with_defaults(&planned, &planned_defaults(private)), private };
+    let outcome = apply::create(context, request).await?;
+    Ok(commit_defaults(outcome, &planned, private))
+}
+
+pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+    let Update { config, prior, planned, private } = request;
+    let (prior, next) = (with_stored_defaults(&prior, private), with_defaults(&planned, &planned_defaults(private)));
+    let outcome = apply::update(context, Update { config, prior, planned: next, private }).await?;
+    Ok(commit_defaults(outcome, &planned, private))
+}
+
+fn commit_defaults(mut outcome: Outcome, planned: &Value, private: &mut PrivateData) -> Outcome {
+    if let Some(object) = outcome.state.take() {
+        outcome.state = Some(object.with_attribute("props", attribute(planned, "props").clone()));
+        outcome.diagnostics.extend(planned_defaults(private).store(private, APPLIED).err());
+    }
+    private.remove(PLANNED);
+    outcome
+}
+
+pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
+    let Read { state, private } = request;
+    let defaults = Additions::load(private, APPLIED);
+    let mut outcome = read::read(context, Read { state: with_defaults(&state, &defaults), private }).await?;
+    if let Some(found) = outcome.state.take_if(|_| !defaults.is_empty()) {
+        let props = defaults.remove_from(attribute(&found, "props"), attribute(&state, "props"));
+        outcome.state = Some(found.with_attribute("props", props));
+    }
+    Ok(outcome)
+}
+
+pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
+    apply::delete(context, Delete { prior: with_stored_defaults(&request.prior, request.private), ..request }).await
+}

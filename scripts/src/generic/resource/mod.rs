@@ -1,0 +1,159 @@
+//! `denobridge_resource`: a resource whose lifecycle a script manages.
+
+mod apply;
+mod defaults;
+pub(super) mod identity;
+mod plan;
+mod read;
+mod script_digest;
+mod unfinished;
+
+use async_trait::async_trait;
+use denobridge_core::cty::{Path, Value};
+use denobridge_core::planning::{empty_block, same_value};
+use denobridge_core::schema::{IdentitySchema, Schema};
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
+use denobridge_framework::erased::{Create, Delete, Import, ImportIdentity, ImportTarget, Read, Update};
+use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
+
+use super::call::attribute;
+use super::messages::{ScriptMethod, with_note};
+use super::runtime::Scripts;
+use super::{import_id, schema};
+
+pub(crate) use defaults::planned_defaults;
+pub(crate) use plan::{PlanResponse, plan_with_script};
+
+/// Set from an import until the first read, which then sends null for missing props.
+const IMPORTED: &str = "imported";
+
+/// The attribute that increments when the write-only props change.
+pub(crate) const VERSION: &str = "write_only_props_version";
+
+/// The attributes that hold the script's outputs.
+const STATES: [&str; 2] = ["state", "sensitive_state"];
+
+/// The generic resource.
+pub struct ScriptResource;
+
+#[async_trait]
+impl ErasedResource for ScriptResource {
+    fn schema(&self) -> Schema {
+        schema::resource()
+    }
+
+    fn plan_modifiers(&self) -> Vec<PlanModifier> {
+        vec![PlanModifier::KeepState(Path::root().attribute("id"))]
+    }
+
+    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
+        super::call::validate(config)
+    }
+
+    async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
+        plan::modify(context, plan).await
+    }
+
+    async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
+        defaults::create(context, request).await.unwrap_or_else(Outcome::failed)
+    }
+
+    async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
+        let object = ErrorContext::from_state(&request.state);
+        object.annotate_outcome(defaults::read(context, request).await.unwrap_or_else(Outcome::failed))
+    }
+
+    async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
+        let object = ErrorContext::from_state(&request.prior);
+        object.annotate_outcome(defaults::update(context, request).await.unwrap_or_else(Outcome::failed))
+    }
+
+    async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
+        let object = ErrorContext::from_state(&request.prior);
+        object.annotate_diagnostics(defaults::delete(context, request).await.unwrap_or_else(Into::into))
+    }
+
+    async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {
+        let ImportTarget::Id(id) = request.target;
+        match import_id::parse(id) {
+            Ok(given) => {
+                let mut outcome = import_outcome(given.attributes, request.private);
+                outcome.diagnostics.extend(given.warnings);
+                outcome
+            }
+            Err(diagnostic) => Outcome::failed(diagnostic),
+        }
+    }
+
+    fn identity_schema(&self) -> Option<IdentitySchema> {
+        Some(identity::schema())
+    }
+
+    fn identity(&self, context: &Context, state: &Value) -> Option<Value> {
+        let id = attribute(state, "id");
+        let known = context.identity().filter(|known| known.is_wholly_known() && attribute(known, "id") == id);
+        Some(known.cloned().unwrap_or_else(|| identity::from_object(state, id)))
+    }
+
+    async fn import_by_identity(&self, _: &Context, request: ImportIdentity<'_>) -> Outcome {
+        import_outcome(identity::attributes(&request.identity), request.private)
+    }
+}
+
+/// Adds an object's ID to its errors. Terraform only identifies resources that are still in the configuration, so
+/// destroying three objects could otherwise print three identical errors.
+struct ErrorContext(Option<String>);
+
+impl ErrorContext {
+    fn from_state(state: &Value) -> Self {
+        Self(attribute(state, "id").as_str().map(|id| format!("{id:?}")))
+    }
+
+    fn annotate_outcome(&self, outcome: Outcome) -> Outcome {
+        Outcome { diagnostics: self.annotate_diagnostics(outcome.diagnostics), ..outcome }
+    }
+
+    fn annotate_diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
+        let Some(id) = &self.0 else { return diagnostics };
+        let named = diagnostics.into_iter().map(|mut diagnostic| {
+            let is_named = diagnostic.summary.contains(id) || diagnostic.detail.contains(id);
+            if diagnostic.severity == Severity::Error && !is_named {
+                diagnostic.detail = with_note(&diagnostic.detail, &format!("Object ID: {id}"));
+            }
+            diagnostic
+        });
+        named.collect()
+    }
+}
+
+/// The minimal state that `read` needs after an import.
+fn import_outcome(given: Vec<(&'static str, Value)>, private: &mut PrivateData) -> Outcome {
+    if let Err(problem) = mark_imported(private) {
+        return Outcome::failed(problem);
+    }
+    let nothing = empty_block(&schema::resource().block);
+    let state = given.into_iter().fold(nothing, |state, (name, value)| state.with_attribute(name, value));
+    super::call::validate_permissions(&state).map_or_else(Outcome::failed, |()| Outcome::of(state))
+}
+
+/// Marks the object as imported but not yet read.
+pub(crate) fn mark_imported(private: &mut PrivateData) -> Result<(), Diagnostic> {
+    private.set(IMPORTED, &true).map_err(|error| ScriptMethod::Read.error(error.to_string()))
+}
+
+/// Whether the object was imported and has not been read yet.
+pub(crate) fn is_imported(private: &PrivateData) -> bool {
+    private.contains(IMPORTED)
+}
+
+/// Whether the object's creation failed, so that its outputs may be incomplete.
+pub(crate) fn is_unfinished(private: &PrivateData) -> bool {
+    unfinished::is_marked(private)
+}
+
+/// Whether the script would run with the same settings and props for both objects. For example, equivalent permissions
+/// can be written in several ways.
+fn has_same_script_inputs(scripts: &Scripts, prior: &Value, planned: &Value) -> bool {
+    same_value(attribute(prior, "props"), attribute(planned, "props"))
+        && scripts.spec(prior).is_ok_and(|before| scripts.spec(planned).is_ok_and(|after| before == after))
+}

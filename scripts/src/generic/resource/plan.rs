@@ -1,0 +1,256 @@
+//! Plans changes to write-only props and calls the script's `modifyPlan`.
+
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::planning::same_value;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::{Context, PlanEdit, PlanKind};
+use serde_json::{Value as Json, json};
+
+use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, configured_scripts, props_json};
+use super::super::messages::ScriptMethod;
+use super::super::response::Response;
+use super::super::runtime::file_version;
+use super::super::write_only::{self, Change};
+use super::super::{Additions, values};
+use super::apply::next_version;
+use super::{STATES, VERSION, defaults, has_same_script_inputs, script_digest, unfinished};
+use denobridge_deno::ScriptErrorKind;
+
+/// The parts of a `modifyPlan` response that generic and typed resources apply differently.
+#[derive(Default)]
+pub(crate) struct PlanResponse {
+    pub diagnostics: Diagnostics,
+    pub planned_state: Option<Value>,
+    /// `modifiedProps` repeats the current props.
+    pub keeps_props: bool,
+}
+
+pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostics {
+    let response = plan_with_script(context, plan).await;
+    if let Some(state) = response.planned_state {
+        // Terraform fixes the fields of an object in the plan. Only the current state tells which others there will be.
+        let current = attribute(plan.prior(), "state").as_entries().into_iter().flatten();
+        let state = current.fold(state, |state, (name, _)| match state.attribute(name) {
+            Some(_) => state,
+            None => state.with_attribute(name.clone(), Value::unknown(Type::Dynamic)),
+        });
+        plan.set("state", state);
+    }
+    response.diagnostics
+}
+
+/// Plans everything but the state.
+pub(crate) async fn plan_with_script(context: &Context, plan: &mut PlanEdit) -> PlanResponse {
+    let response = try_plan(context, plan).await;
+    response.unwrap_or_else(|error| PlanResponse { diagnostics: error.into(), ..PlanResponse::default() })
+}
+
+async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse, Diagnostic> {
+    defaults::start_plan(&mut plan.private);
+    let unfinished = unfinished::plan(plan);
+    let digest = script_digest::plan(plan);
+    let change = plan_write_only(context, plan)?;
+    // Set last, because detecting another change makes computed attributes unknown.
+    digest.into_iter().for_each(|digest| script_digest::set(plan, digest));
+    keep_equivalent_props(plan);
+    if !plan.has_changes() {
+        return Ok(PlanResponse::default());
+    }
+    let object = match plan.kind() {
+        PlanKind::Delete => plan.prior(),
+        PlanKind::Create | PlanKind::Update => plan.planned(),
+    }
+    .clone();
+    let scripts = configured_scripts(context, ScriptMethod::ModifyPlan)?;
+    let known = SCRIPT_ATTRIBUTES.iter().all(|name| attribute(&object, name).is_wholly_known());
+    if !known || scripts.deno_is_unknown() {
+        // The script is called during apply, when Terraform plans again.
+        return Ok(PlanResponse::default());
+    }
+    let prior = plan.prior().clone();
+    let same_script = !script_digest::has_changed(&prior, &object);
+    let same = plan.kind() == PlanKind::Update && change == Change::Unchanged && same_script && !unfinished;
+    if same && has_same_script_inputs(&scripts, &prior, &object) {
+        for name in STATES {
+            plan.set(name, attribute(&prior, name).clone());
+        }
+        return Ok(PlanResponse::default());
+    }
+    let config = plan.config().clone();
+    let call = ScriptCall::new(context, ScriptMethod::ModifyPlan, &object, &[&prior, &config])?.with_prior(&prior);
+    call_modify_plan(&call, plan).await
+}
+
+/// Keeps the prior props if only their types differ, which a script cannot see. This happens after an import, when the
+/// state has a list and the configuration's `["a"]` is a tuple.
+fn keep_equivalent_props(plan: &mut PlanEdit) {
+    if plan.kind() != PlanKind::Update {
+        return;
+    }
+    let (prior, planned) = (attribute(plan.prior(), "props"), attribute(plan.planned(), "props"));
+    let differ = planned.is_wholly_known() && prior.is_null() == planned.is_null() && !same_value(prior, planned);
+    // A value that became sensitive must not keep its old marks.
+    if differ && prior.marks_deep() == planned.marks_deep() && values::to_json(prior) == values::to_json(planned) {
+        plan.set("props", prior.clone());
+    }
+}
+
+/// Plans a change of the write-only props as a new version number.
+fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<Change, Diagnostic> {
+    match plan.kind() {
+        PlanKind::Delete => return Ok(Change::Unchanged),
+        PlanKind::Create => {
+            plan.set(VERSION, Value::number(1));
+            return Ok(Change::Changed);
+        }
+        PlanKind::Update => {}
+    }
+    let change =
+        write_only::planned_change(context, plan).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))?;
+    if change != Change::Unchanged && !plan.has_changes() {
+        plan.expect_changes();
+    }
+    match change {
+        Change::Unchanged => plan.set(VERSION, attribute(plan.prior(), VERSION).clone()),
+        Change::Changed => plan.set(VERSION, next_version(plan.prior())),
+        // The version stays unknown.
+        Change::Unknown => {}
+    }
+    Ok(change)
+}
+
+async fn call_modify_plan(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<PlanResponse, Diagnostic> {
+    let (scripts, spec) = (&call.scripts, &call.spec);
+    if scripts.lacks_modify_plan(spec) {
+        return Ok(PlanResponse::default());
+    }
+    let version = file_version(spec);
+    let (params, unknown) = params(plan);
+    let json = match call.send(&params).await {
+        Ok(json) => json,
+        Err(error) if error.is_method_not_found() => {
+            scripts.record_missing_modify_plan(spec, version);
+            return Ok(PlanResponse::default());
+        }
+        Err(error) if scripts.settings_are_unknown() && matches!(error.kind, ScriptErrorKind::NotConfigured { .. }) => {
+            return Ok(PlanResponse::default());
+        }
+        Err(error) => return Err(call.call_failed(&error)),
+    };
+    let (reply, diagnostics) = call.parse(json, &unknown)?;
+    let mut response = PlanResponse { diagnostics, ..PlanResponse::default() };
+    if !response.diagnostics.has_errors() && plan.kind() != PlanKind::Delete {
+        let error = apply_response(call, &reply, plan, &mut response).err();
+        response.diagnostics.extend(error);
+    }
+    Ok(response)
+}
+
+/// The params of `modifyPlan`, and the paths of unknown values.
+fn params(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
+    let (kind, prior) = (plan.kind(), plan.prior());
+    let current = |name: &str| if prior.is_null() { Json::Null } else { values::to_json(attribute(prior, name)) };
+    let (next, unknown) = next_props(plan);
+    let mut params = json!({
+        "id": current("id"),
+        "planType": match kind {
+            PlanKind::Create => "create",
+            PlanKind::Update => "update",
+            PlanKind::Delete => "delete",
+        },
+        "nextProps": next,
+        "currentProps": if prior.is_null() { Json::Null } else { props_json(&defaults::with_stored_defaults(prior, &plan.private)) },
+        "currentState": current("state"),
+        "currentSensitiveState": current("sensitive_state"),
+    });
+    if let (Json::Object(members), false) = (&mut params, unknown.is_empty()) {
+        members.insert("unknownPaths".to_owned(), json!(unknown));
+    }
+    (params, unknown)
+}
+
+fn next_props(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
+    if plan.kind() == PlanKind::Delete {
+        return (Json::Null, Vec::new());
+    }
+    let props = attribute(plan.planned(), "props");
+    let (json, unknown) = values::to_json_with_unknowns(props, "nextProps");
+    if props.is_null() || !props.is_known() { (json!({}), unknown) } else { (json, unknown) }
+}
+
+fn apply_response(
+    call: &ScriptCall<'_>,
+    reply: &Response,
+    plan: &mut PlanEdit,
+    response: &mut PlanResponse,
+) -> Result<(), Diagnostic> {
+    let is_set =
+        |name| reply.get_bool(name).map(|flag| flag == Some(true)).map_err(|wrong| call.invalid_response(&wrong));
+    if is_set("noChanges")? {
+        return Ok(());
+    }
+    // The plan of the new object follows, and supplies its defaults and state.
+    if is_set("requiresReplacement")? && plan.kind() == PlanKind::Update {
+        require_replacement(plan);
+        return Ok(());
+    }
+    if let Some(modified) = reply.get("modifiedProps") {
+        response.keeps_props = modify_props(call, plan, modified)?;
+    }
+    if reply.get("plannedState").is_some() && plan.has_changes() {
+        let state = reply.value("plannedState", attribute(plan.prior(), "state"));
+        response.planned_state = Some(state.map_err(|wrong| call.invalid_response(&wrong))?);
+    }
+    Ok(())
+}
+
+/// Requires replacement on an attribute that changed, because hosts ignore unchanged paths.
+fn require_replacement(plan: &mut PlanEdit) {
+    let differs = |name: &&str| !same_value(attribute(plan.prior(), name), attribute(plan.planned(), name));
+    let mut changed: Vec<&str> =
+        ["props"].into_iter().chain(SCRIPT_ATTRIBUTES).chain([VERSION]).filter(differs).collect();
+    if changed.contains(&"props") || changed.is_empty() {
+        changed = vec!["props"];
+    }
+    for name in changed {
+        plan.require_replace(Path::root().attribute(name));
+    }
+}
+
+/// Applies `modifiedProps`, which may repeat the current props or add defaults. Returns whether it repeats them.
+fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> Result<bool, Diagnostic> {
+    let props = attribute(plan.planned(), "props").clone();
+    let given = if props.is_null() { Value::object::<&str>([]) } else { props.clone() };
+    let (added, changed) = Additions::diff(&given, modified);
+    if changed.is_none() {
+        defaults::plan(&mut plan.private, &added)?;
+    }
+    let current = defaults::with_stored_defaults(plan.prior(), &plan.private);
+    let is_current = |props: &Json| values::equals_json(attribute(&current, "props"), props);
+    let can_keep = props.is_wholly_known() && !props.is_null() && !attribute(plan.prior(), "props").is_null();
+    if can_keep
+        && (is_current(modified) || (changed.is_none() && is_current(&values::to_json(&added.apply_to(&given)))))
+    {
+        keep_props(plan);
+        return Ok(true);
+    }
+    let Some(path) = changed else { return Ok(false) };
+    let message = call.contract_violation(format_args!(
+        "changes `{}` in `modifiedProps`. Terraform and Pulumi do not let a provider change a configured value.\n\nhint: \
+         only add props that the configuration omits, or return the current props to plan no change",
+        [vec!["props".to_owned()], path].concat().join(".")
+    ));
+    Err(message.at(Path::root().attribute("props")))
+}
+
+/// Plans the current props, and no change at all unless something else requires one.
+fn keep_props(plan: &mut PlanEdit) {
+    plan.set("props", attribute(plan.prior(), "props").clone());
+    let mut others = SCRIPT_ATTRIBUTES.into_iter().chain([VERSION, write_only::DETECT_WRITE_ONLY_CHANGES]);
+    if others.all(|name| same_value(attribute(plan.prior(), name), attribute(plan.planned(), name)))
+        && !script_digest::has_changed(plan.prior(), plan.planned())
+        && !unfinished::is_marked(&plan.private)
+    {
+        plan.keep_prior();
+    }
+}

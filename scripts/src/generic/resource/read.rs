@@ -1,0 +1,72 @@
+//! Refreshes an object with the script's `read`.
+
+use denobridge_core::Diagnostic;
+use denobridge_core::cty::Value;
+use denobridge_framework::erased::Read;
+use denobridge_framework::{Context, Outcome};
+use serde_json::{Value as Json, json};
+
+use super::super::call::{ScriptCall, attribute, props_json};
+use super::super::messages::ScriptMethod;
+use super::super::response::Response;
+use super::super::{unknown_settings, values};
+use super::{IMPORTED, unfinished};
+
+pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
+    let Read { state, private } = request;
+    let props = attribute(&state, "props");
+    let imported = props.is_null() && private.contains(IMPORTED);
+    let call = ScriptCall::new(context, ScriptMethod::Read, &state, &[])?;
+    if private.contains(IMPORTED) {
+        if call.needs_unknown_settings().await {
+            return Err(unknown_settings::import_failed());
+        }
+    } else if call.scripts.settings_are_unknown() {
+        return Ok(Outcome { state: Some(state), diagnostics: unknown_settings::refresh_skipped().into() });
+    }
+    let (response, diagnostics) = call
+        .request(&json!({
+            "id": values::to_json(attribute(&state, "id")),
+            "props": if imported { Json::Null } else { props_json(&state) },
+            "state": values::to_json(attribute(&state, "state")),
+            "sensitiveState": values::to_json(attribute(&state, "sensitive_state")),
+        }))
+        .await?;
+    if diagnostics.has_errors() {
+        return Ok(Outcome { state: None, diagnostics });
+    }
+    if response.get_bool("exists").map_err(|wrong| call.invalid_response(&wrong))? == Some(false) {
+        return Ok(Outcome { state: None, diagnostics });
+    }
+    if response.is_empty() {
+        return Err(call.contract_violation(
+            "returned an empty response to \"read\".\n\n\
+             hint: return the object's `props` and `state`, or `exists: false`",
+        ));
+    }
+    let found = refreshed_state(&call, &response, &state, imported)?;
+    private.remove(IMPORTED);
+    unfinished::clear(private);
+    Ok(Outcome { state: Some(found), diagnostics })
+}
+
+fn refreshed_state(
+    call: &ScriptCall<'_>,
+    response: &Response,
+    state: &Value,
+    imported: bool,
+) -> Result<Value, Diagnostic> {
+    let value =
+        |member, name| response.value(member, attribute(state, name)).map_err(|wrong| call.invalid_response(&wrong));
+    let mut props = value("props", "props")?;
+    // Omitted props are sent as `{}`, which must not come back as drift.
+    let is_empty = props.as_entries().is_some_and(std::collections::BTreeMap::is_empty);
+    if is_empty && !imported && attribute(state, "props").is_null() {
+        props = attribute(state, "props").clone();
+    }
+    Ok(state
+        .clone()
+        .with_attribute("props", props)
+        .with_attribute("state", value("state", "state")?)
+        .with_attribute("sensitive_state", value("sensitiveState", "sensitive_state")?))
+}

@@ -1,0 +1,76 @@
+//! Opt-in detection of script changes. `script_digest` holds a digest of the file at `path`, excluding its imports.
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::same_value;
+use denobridge_framework::{PlanEdit, PlanKind};
+use sha2::{Digest as _, Sha256};
+
+use super::super::call::attribute;
+use denobridge_deno::command::Location;
+
+/// The attribute that enables detection.
+const DETECT_CHANGES: &str = "detect_script_changes";
+/// The attribute that holds the digest.
+const DIGEST: &str = "script_digest";
+
+/// The digest to plan, if it is known. A changed digest alone causes an update.
+///
+/// A new digest stays unknown until apply. Otherwise, editing the script between plan and apply would make the host
+/// report an inconsistent result as a provider bug.
+pub(super) fn plan(plan: &mut PlanEdit) -> Option<Value> {
+    if plan.kind() == PlanKind::Delete {
+        return None;
+    }
+    let digest = current_digest(plan.planned(), attribute(plan.prior(), DIGEST))?;
+    let prior = attribute(plan.prior(), DIGEST);
+    if digest.is_null() || same_value(prior, &digest) {
+        return Some(digest);
+    }
+    if plan.kind() == PlanKind::Update && differs(prior, &digest) && !plan.has_changes() {
+        plan.expect_changes();
+    }
+    None
+}
+
+pub(super) fn set(plan: &mut PlanEdit, digest: Value) {
+    plan.set(DIGEST, digest);
+}
+
+/// Whether the script differs from the one that last created or updated the object.
+pub(super) fn has_changed(prior: &Value, planned: &Value) -> bool {
+    differs(attribute(prior, DIGEST), attribute(planned, DIGEST))
+}
+
+/// Recording the first digest is not a change.
+fn differs(prior: &Value, planned: &Value) -> bool {
+    !prior.is_null() && !planned.is_null() && !same_value(prior, planned)
+}
+
+/// Fills in a digest that was unknown in the plan.
+pub(super) fn resolve_unknown(object: Value) -> Value {
+    if attribute(&object, DIGEST).is_known() {
+        return object;
+    }
+    let nothing = Value::null(Type::String);
+    let digest = current_digest(&object, &nothing).unwrap_or(nothing);
+    object.with_attribute(DIGEST, digest)
+}
+
+/// The current digest: null if detection is off, and `None` if it is unknown.
+fn current_digest(object: &Value, prior: &Value) -> Option<Value> {
+    let wanted = attribute(object, DETECT_CHANGES);
+    if !wanted.is_known() || !attribute(object, "path").is_known() {
+        return None;
+    }
+    if wanted.as_bool() != Some(true) {
+        return Some(Value::null(Type::String));
+    }
+    // A missing script fails with a better error when it is called.
+    Some(file_digest(attribute(object, "path").as_str()?).map_or_else(|| prior.clone(), Value::string))
+}
+
+fn file_digest(script: &str) -> Option<String> {
+    let location = Location::parse(script, &std::env::current_dir().ok()?).ok()?;
+    let hash = Sha256::digest(std::fs::read(location.file()?).ok()?);
+    Some(format!("sha256:{}", hex::encode(hash)))
+}

@@ -1,0 +1,285 @@
+//! Typed access to the fields of a script's response. Absent and null fields are equivalent.
+
+use std::fmt;
+
+use denobridge_core::cty::{Type, Value};
+use serde_json::{Map, Value as Json};
+use thiserror::Error;
+
+use super::values::{self, ValueError};
+use denobridge_deno::object_id;
+
+/// A response that violates the contract. The message never includes a value.
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+pub(super) enum InvalidResponse {
+    #[error("expected an object, found {0}")]
+    NotAnObject(JsonKind),
+    /// A field has the wrong type.
+    #[error("`{member}` must be {wanted}, not {found}")]
+    FieldType {
+        /// The field's path, in JavaScript syntax.
+        member: String,
+        wanted: &'static str,
+        found: JsonKind,
+    },
+    #[error("`{member}` cannot be stored: {error}")]
+    Value { member: &'static str, error: ValueError },
+}
+
+/// The type of a JSON value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum JsonKind {
+    Null,
+    Boolean,
+    Number,
+    String,
+    Array,
+    Object,
+}
+
+impl JsonKind {
+    pub fn from_json(json: &Json) -> Self {
+        match json {
+            Json::Null => Self::Null,
+            Json::Bool(_) => Self::Boolean,
+            Json::Number(_) => Self::Number,
+            Json::String(_) => Self::String,
+            Json::Array(_) => Self::Array,
+            Json::Object(_) => Self::Object,
+        }
+    }
+}
+
+impl fmt::Display for JsonKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Null => "null",
+            Self::Boolean => "a boolean",
+            Self::Number => "a number",
+            Self::String => "a string",
+            Self::Array => "an array",
+            Self::Object => "an object",
+        })
+    }
+}
+
+/// The fields of a response.
+#[derive(Debug, Default)]
+pub(super) struct Response(Map<String, Json>);
+
+/// Fields that the contract defines. Any other field may be a misplaced part of the state or result.
+const CONTRACT_FIELDS: [&str; 12] = [
+    "id",
+    "props",
+    "state",
+    "sensitiveState",
+    "result",
+    "sensitiveResult",
+    "renewAt",
+    "privateData",
+    "exists",
+    "done",
+    "diagnostics",
+    "jsonrpc",
+];
+
+impl Response {
+    /// Parses a response. Null counts as an empty object.
+    pub fn parse(json: Json) -> Result<Self, InvalidResponse> {
+        match json {
+            Json::Object(members) => Ok(Self(members)),
+            Json::Null => Ok(Self(Map::new())),
+            other => Err(InvalidResponse::NotAnObject(JsonKind::from_json(&other))),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// A field of any type.
+    pub fn get(&self, member: &str) -> Option<&Json> {
+        self.0.get(member).filter(|json| !json.is_null())
+    }
+
+    /// A string field.
+    pub fn get_str(&self, member: &str) -> Result<Option<&str>, InvalidResponse> {
+        self.get(member).map(|json| json.as_str().ok_or_else(|| type_mismatch(member, "a string", json))).transpose()
+    }
+
+    /// The object's ID. An empty string counts as absent.
+    pub fn id(&self) -> Result<Option<String>, InvalidResponse> {
+        let id = self.get("id").filter(|json| json.as_str() != Some(""));
+        id.map(|json| object_id::parse(json).ok_or_else(|| type_mismatch("id", "a string or a number", json)))
+            .transpose()
+    }
+
+    /// A boolean field.
+    pub fn get_bool(&self, member: &str) -> Result<Option<bool>, InvalidResponse> {
+        self.get(member).map(|json| json.as_bool().ok_or_else(|| type_mismatch(member, "a boolean", json))).transpose()
+    }
+
+    /// The valid diagnostics, and an error for each malformed one.
+    pub fn diagnostics(&self) -> (Vec<ScriptDiagnostic>, Vec<InvalidResponse>) {
+        let Some(json) = self.get("diagnostics") else { return (Vec::new(), Vec::new()) };
+        let Some(items) = json.as_array() else {
+            return (Vec::new(), vec![type_mismatch("diagnostics", "an array", json)]);
+        };
+        let mut said = (Vec::new(), Vec::new());
+        for (index, item) in items.iter().enumerate() {
+            match ScriptDiagnostic::parse(index, item) {
+                Ok(reported) => said.0.push(reported),
+                Err(wrong) => said.1.push(wrong),
+            }
+        }
+        said
+    }
+
+    /// Works around the Go provider's TypeScript library. When a result has diagnostics, that library does not split
+    /// off `sensitive`, and omits the wrapping field for updates and data sources. `open` and `secret` are the
+    /// contract's field names for the two parts.
+    pub fn repair(&mut self, open: &str, secret: &str) {
+        if self.get("diagnostics").is_none() {
+            return;
+        }
+        if !self.0.contains_key(open) {
+            let stray: Vec<String> =
+                self.0.keys().filter(|name| !CONTRACT_FIELDS.contains(&name.as_str())).cloned().collect();
+            if !stray.is_empty() {
+                let members = stray.into_iter().filter_map(|name| self.0.remove_entry(&name)).collect();
+                self.0.insert(open.to_owned(), Json::Object(members));
+            }
+        }
+        if self.get(secret).is_none()
+            && let Some(Json::Object(members)) = self.0.get_mut(open)
+            && let Some(sensitive) = members.remove("sensitive")
+        {
+            self.0.insert(secret.to_owned(), sensitive);
+        }
+    }
+
+    /// Converts a field to a value, keeping the types of `prior` where possible.
+    pub fn value(&self, member: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
+        let Some(json) = self.get(member) else { return Ok(Value::null(Type::Dynamic)) };
+        let value = if prior.is_known() { values::reconcile(prior, json) } else { values::from_json(json) };
+        value.map_err(|error| InvalidResponse::Value { member, error })
+    }
+}
+
+pub(super) fn type_mismatch(member: impl Into<String>, wanted: &'static str, found: &Json) -> InvalidResponse {
+    InvalidResponse::FieldType { member: member.into(), wanted, found: JsonKind::from_json(found) }
+}
+
+/// A diagnostic as a script reported it.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct ScriptDiagnostic {
+    /// Any string, although the contract only defines `error` and `warning`.
+    pub severity: String,
+    pub summary: String,
+    pub detail: String,
+    /// Field names and indexes. Empty for the whole object.
+    pub prop_path: Vec<Json>,
+}
+
+impl ScriptDiagnostic {
+    fn parse(index: usize, json: &Json) -> Result<Self, InvalidResponse> {
+        let member = |name: &str| format!("diagnostics[{index}]{}{name}", if name.is_empty() { "" } else { "." });
+        let Json::Object(members) = json else { return Err(type_mismatch(member(""), "an object", json)) };
+        let text = |name: &str| match members.get(name) {
+            None | Some(Json::Null) => Ok(String::new()),
+            Some(Json::String(text)) => Ok(text.clone()),
+            Some(other) => Err(type_mismatch(member(name), "a string", other)),
+        };
+        let prop_path = match members.get("propPath") {
+            None | Some(Json::Null) => Vec::new(),
+            Some(Json::Array(steps)) => {
+                let is_step = |step: &&Json| !step.is_string() && !step.is_u64();
+                if let Some(step) = steps.iter().find(is_step) {
+                    return Err(type_mismatch(member("propPath[]"), "a string", step));
+                }
+                steps.clone()
+            }
+            Some(other) => return Err(type_mismatch(member("propPath"), "an array of strings", other)),
+        };
+        let (mut summary, mut detail) = (text("summary")?, text("detail")?);
+        if summary.is_empty() {
+            // Users see the summary first, so it must not be empty.
+            summary = std::mem::take(&mut detail);
+        }
+        if summary.is_empty() {
+            summary = "The script reported a diagnostic without a message".to_owned();
+        }
+        Ok(Self { severity: text("severity")?, summary, detail, prop_path })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn parse_response(json: Json) -> Response {
+        Response::parse(json).unwrap()
+    }
+
+    #[test]
+    fn type_errors_name_the_field() {
+        let message = |error: InvalidResponse| error.to_string();
+        assert_eq!(message(Response::parse(json!([1])).unwrap_err()), "expected an object, found an array");
+        let response = parse_response(json!({"id": 5, "exists": "no", "diagnostics": [{"summary": []}]}));
+        assert_eq!(message(response.get_str("id").unwrap_err()), "`id` must be a string, not a number");
+        assert_eq!(message(response.get_bool("exists").unwrap_err()), "`exists` must be a boolean, not a string");
+        let error = response.diagnostics().1.remove(0);
+        assert_eq!(message(error), "`diagnostics[0].summary` must be a string, not an array");
+        let error = parse_response(json!({"diagnostics": {}})).diagnostics().1.remove(0);
+        assert_eq!(message(error), "`diagnostics` must be an array, not an object");
+        let error = parse_response(json!({"diagnostics": ["x"]})).diagnostics().1.remove(0);
+        assert_eq!(message(error), "`diagnostics[0]` must be an object, not a string");
+    }
+
+    #[test]
+    fn null_is_empty_response() {
+        assert!(parse_response(Json::Null).is_empty());
+        assert_eq!(parse_response(json!({"id": null})).get_str("id"), Ok(None));
+    }
+
+    #[test]
+    fn repair_splits_state_beside_diagnostics() {
+        let warning = json!([{"severity": "warning", "summary": "s"}]);
+        let mut create =
+            parse_response(json!({"id": "x", "state": {"a": 1, "sensitive": {"t": 2}}, "diagnostics": warning}));
+        create.repair("state", "sensitiveState");
+        assert_eq!(create.get("state"), Some(&json!({"a": 1})));
+        assert_eq!(create.get("sensitiveState"), Some(&json!({"t": 2})));
+        let mut update = parse_response(json!({"a": 1, "sensitive": {"t": 2}, "diagnostics": warning}));
+        update.repair("state", "sensitiveState");
+        assert_eq!(update.get("state"), Some(&json!({"a": 1})));
+        assert_eq!(update.get("sensitiveState"), Some(&json!({"t": 2})));
+    }
+
+    #[test]
+    fn repair_finds_result_beside_diagnostics() {
+        let warning = json!([{"severity": "warning", "summary": "s"}]);
+        let mut bare = parse_response(json!({"a": 1, "sensitive": {"t": 2}, "diagnostics": warning}));
+        bare.repair("result", "sensitiveResult");
+        assert_eq!(bare.get("result"), Some(&json!({"a": 1})));
+        assert_eq!(bare.get("sensitiveResult"), Some(&json!({"t": 2})));
+        let mut open =
+            parse_response(json!({"result": {"a": 1, "sensitive": 2}, "renewAt": 3, "diagnostics": warning}));
+        open.repair("result", "sensitiveResult");
+        assert_eq!(open.get("result"), Some(&json!({"a": 1})));
+        assert_eq!(open.get("sensitiveResult"), Some(&json!(2)));
+    }
+
+    #[test]
+    fn repair_preserves_valid_responses() {
+        let given = json!({"state": {"sensitive": 1}, "sensitiveState": {"t": 2}, "diagnostics": []});
+        let mut response = parse_response(given.clone());
+        response.repair("state", "sensitiveState");
+        assert_eq!(Json::Object(response.0), given);
+        let given = json!({"state": {"sensitive": 1}});
+        let mut response = parse_response(given.clone());
+        response.repair("state", "sensitiveState");
+        assert_eq!(Json::Object(response.0), given);
+    }
+}

@@ -1,0 +1,292 @@
+//! Runs the scripts of a configured provider: the process pool, log forwarding and per-script caches.
+
+use std::collections::HashMap;
+use std::panic::RefUnwindSafe;
+use std::path::Path;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant, SystemTime};
+
+use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::cty::Value;
+use denobridge_core::mask::Secrets;
+use denobridge_core::url::redact_urls;
+use denobridge_framework::Context;
+use parking_lot::Mutex;
+use serde_json::Value as Json;
+
+use super::ephemeral::Leases;
+use super::sensitive_fields::SensitiveFields;
+use super::settings::Settings;
+use super::write_only::Detection;
+use super::{configuration, traffic};
+use denobridge_deno::command::Location;
+use denobridge_deno::object_id::ReportedId;
+use denobridge_deno::pool::PinGuard;
+use denobridge_deno::{
+    self as deno, CallOptions, Permissions, Pool, PoolOptions, ScriptError, ScriptErrorKind, ScriptSpec, Transport,
+};
+use denobridge_process::children::Watcher;
+
+/// Tracks the process pools of its providers, so that the server can shut their scripts down gracefully.
+#[derive(Clone, Default)]
+pub struct Runtime {
+    shared: Arc<Shared>,
+    owner: Option<Arc<dyn HintProvider>>,
+}
+
+#[derive(Default)]
+struct Shared {
+    pools: Mutex<Vec<Weak<Pool>>>,
+    watcher: Option<Arc<Watcher>>,
+}
+
+impl Runtime {
+    /// Creates a runtime with its own watcher instead of the process-wide one.
+    #[must_use]
+    pub fn with_watcher(watcher: Arc<Watcher>) -> Self {
+        Self { shared: Arc::new(Shared { pools: Mutex::default(), watcher: Some(watcher) }), owner: None }
+    }
+
+    /// The same runtime, with `owner` supplying the hints for script errors.
+    #[doc(hidden)]
+    pub fn with_hints(&self, owner: Arc<dyn HintProvider>) -> Self {
+        Self { shared: Arc::clone(&self.shared), owner: Some(owner) }
+    }
+
+    /// Shuts down all scripts and kills those that do not exit. Later calls fail.
+    pub async fn shutdown(&self) {
+        let pools: Vec<_> = {
+            let mut pools = self.shared.pools.lock();
+            pools.drain(..).filter_map(|pool| pool.upgrade()).collect()
+        };
+        futures::future::join_all(pools.iter().map(|pool| pool.shutdown())).await;
+    }
+
+    /// Creates the pool for a new provider configuration. Earlier pools shut down once they are unused.
+    pub(crate) fn scripts(&self, settings: Settings, log: &Arc<dyn LogSink>) -> Scripts {
+        let stop_limit = settings.limits.stop;
+        let config_is_unknown = configuration::is_unknown(&settings.configuration);
+        let script =
+            ScriptSpec { configuration_digest: configuration::digest(&settings.configuration), ..settings.script };
+        let secrets = settings.configuration.secrets.clone();
+        let new_pool = if cfg!(test) { Pool::isolated } else { Pool::new };
+        let pool = Arc::new(new_pool(PoolOptions {
+            limits: settings.limits,
+            log: Arc::new(ScriptLogSink(Arc::clone(log))),
+            watcher: self.shared.watcher.clone().unwrap_or_else(Watcher::shared),
+            configuration: Arc::new(settings.configuration),
+        }));
+        let mut pools = self.shared.pools.lock();
+        pools.retain(|pool| pool.strong_count() > 0);
+        pools.push(Arc::downgrade(&pool));
+        Scripts {
+            pool,
+            stop_limit,
+            script,
+            is_unknown: settings.is_unknown,
+            config_is_unknown,
+            secrets,
+            detect_write_only_changes: settings.detect_write_only_changes,
+            owner: self.owner.clone(),
+            leases: Leases::default(),
+            without_modify_plan: Mutex::default(),
+        }
+    }
+}
+
+/// How long to wait after the deadline and `stop_timeout` if the host does not cancel the call.
+const UNATTENDED_DEADLINE: Duration = Duration::from_secs(1);
+
+/// Supplies hints for scripts whose path and permissions the user does not configure, such as those of a package.
+#[doc(hidden)]
+pub trait HintProvider: Send + Sync + RefUnwindSafe {
+    /// The hint for an error, or `None` to use the generic provider's.
+    fn hint(&self, error: &ScriptError) -> Option<String>;
+}
+
+/// The script pool and settings of a configured provider.
+pub(crate) struct Scripts {
+    pool: Arc<Pool>,
+    stop_limit: Duration,
+    /// The run settings that all scripts share.
+    script: ScriptSpec,
+    is_unknown: bool,
+    config_is_unknown: bool,
+    /// The secrets in the provider's configuration.
+    secrets: Secrets,
+    /// The provider's setting, which a resource may override.
+    pub detect_write_only_changes: Detection,
+    /// Overrides the generic provider's hints.
+    pub owner: Option<Arc<dyn HintProvider>>,
+    /// The ephemeral resources that are open.
+    pub leases: Leases,
+    /// Scripts without `modifyPlan`, and the file version that was checked.
+    without_modify_plan: Mutex<HashMap<ScriptSpec, Option<FileVersion>>>,
+}
+
+impl Drop for Scripts {
+    /// Shuts the scripts down gracefully, so that their cleanup runs.
+    fn drop(&mut self) {
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            let pool = Arc::clone(&self.pool);
+            runtime.spawn(async move { pool.shutdown().await });
+        }
+    }
+}
+
+/// Methods with side effects. They get a grace period when the host is interrupted.
+const MUTATING_METHODS: [&str; 7] = ["create", "update", "delete", "open", "renew", "close", "invoke"];
+
+/// A file's modification time and size.
+type FileVersion = (SystemTime, u64);
+
+impl Scripts {
+    /// Whether the Deno settings are unknown, so that no script can run.
+    pub fn deno_is_unknown(&self) -> bool {
+        self.is_unknown
+    }
+
+    /// Whether a provider setting that affects scripts is unknown: their configuration, permissions or Deno settings.
+    pub fn settings_are_unknown(&self) -> bool {
+        self.is_unknown || self.config_is_unknown
+    }
+
+    /// Whether an unknown setting affects this script. `config` only affects scripts that request it.
+    pub async fn needs_unknown_settings(&self, context: &Context, spec: &ScriptSpec) -> bool {
+        if self.is_unknown || !self.config_is_unknown {
+            return self.is_unknown;
+        }
+        let requests = self.pool.requests_configuration(spec);
+        context.call().cancellation().run_until_cancelled(requests).await.unwrap_or(true)
+    }
+
+    /// The run settings for a component's script. Its path, configuration file and permissions must be known.
+    pub fn spec(&self, object: &Value) -> Result<ScriptSpec, ScriptError> {
+        let script = string_attribute(object, "path").unwrap_or_default();
+        let failed = |kind| ScriptError { script: script.clone(), method: None, kind };
+        if script.is_empty() {
+            return Err(failed(ScriptErrorKind::NoPath));
+        }
+        let transport = Transport::parse(string_attribute(object, "transport").as_deref());
+        let transport = transport.map_err(|error| failed(ScriptErrorKind::UnknownTransport(error)))?;
+        Ok(ScriptSpec {
+            transport: transport.unwrap_or(self.script.transport),
+            config_file: string_attribute(object, "config_file"),
+            permissions: permissions(object),
+            script,
+            ..self.script.clone()
+        })
+    }
+
+    /// Prevents other scripts from replacing this script's processes.
+    pub fn pin(&self, spec: &ScriptSpec) -> Option<PinGuard> {
+        self.pool.pin(spec)
+    }
+
+    /// Calls a script. Logging, cancellation and the default progress sink come from `context`.
+    pub async fn call(
+        &self,
+        context: &Context,
+        spec: &ScriptSpec,
+        method: &str,
+        params: &Json,
+        options: CallOptions,
+        reported_id: Option<ReportedId>,
+    ) -> Result<Json, ScriptError> {
+        let call = context.call();
+        // A deadline replaces `call_timeout`. The host cancels the call at the deadline, and a change then has
+        // `stop_timeout` to finish. This limit only expires if the host does not cancel.
+        let left = call.deadline().map(|deadline| deadline.saturating_duration_since(Instant::now()));
+        let left = left.map(|left| left + self.stop_limit + UNATTENDED_DEADLINE);
+        let progress = options.progress.unwrap_or_else(|| {
+            let watched = Arc::clone(call.progress_sink());
+            Arc::new(move |message| watched.progress(&message))
+        });
+        let progress = if call.log_sink().enabled(LogLevel::Trace) {
+            let (log, script, method) = (Arc::clone(call.log_sink()), spec.script.clone(), method.to_owned());
+            Arc::new(move |told: String| {
+                traffic::log_progress(&*log, &script, &method, &told);
+                progress(told);
+            })
+        } else {
+            progress
+        };
+        let mut options = CallOptions {
+            cancel: call.cancellation().clone(),
+            grace: if MUTATING_METHODS.contains(&method) { self.stop_limit } else { Duration::ZERO },
+            time_limit: left,
+            log: Some(Arc::new(ScriptLogSink(Arc::clone(call.log_sink())))),
+            progress: Some(progress),
+            ..options
+        };
+        options.secrets.extend(&self.secrets);
+        let (log, began) = (call.log_sink(), Instant::now());
+        let fields = call.extension::<SensitiveFields>().unwrap_or_default();
+        let redaction = traffic::Redaction { secrets: &options.secrets, fields: &fields };
+        traffic::log_call(&**log, &spec.script, method, params, redaction);
+        let outcome = self.pool.call_tracking_id(spec, method, params, &options, reported_id).await;
+        traffic::log_outcome(&**log, &spec.script, method, &outcome, began.elapsed(), redaction);
+        outcome
+    }
+
+    /// Whether the current version of the script is known to lack `modifyPlan`.
+    pub fn lacks_modify_plan(&self, spec: &ScriptSpec) -> bool {
+        let mut known = self.without_modify_plan.lock();
+        match known.get(spec) {
+            Some(version) if *version == file_version(spec) => true,
+            Some(_) => {
+                known.remove(spec);
+                false
+            }
+            None => false,
+        }
+    }
+
+    /// Records that the script lacks `modifyPlan`. `version` must be read before the call.
+    pub fn record_missing_modify_plan(&self, spec: &ScriptSpec, version: Option<FileVersion>) {
+        let mut known = self.without_modify_plan.lock();
+        known.insert(spec.clone(), version);
+    }
+}
+
+/// The current version of a local script. `None` for a remote one, which is assumed not to change during a run.
+pub(super) fn file_version(spec: &ScriptSpec) -> Option<FileVersion> {
+    let location = Location::parse(&spec.script, &std::env::current_dir().ok()?).ok()?;
+    let metadata = location.file().map(Path::metadata)?.ok()?;
+    Some((metadata.modified().ok()?, metadata.len()))
+}
+
+fn string_attribute(object: &Value, name: &str) -> Option<String> {
+    object.attribute(name).and_then(Value::as_str).map(str::to_owned)
+}
+
+/// The `permissions` of a component, without unknown entries.
+pub(super) fn permissions(object: &Value) -> Permissions {
+    let Some(given) = object.attribute("permissions") else { return Permissions::default() };
+    let list = |name| {
+        let items = given.attribute(name).and_then(Value::as_elements).unwrap_or_default();
+        items.iter().filter_map(Value::as_str).map(str::to_owned).collect()
+    };
+    Permissions {
+        all: given.attribute("all").and_then(Value::as_bool).unwrap_or(false),
+        allow: list("allow"),
+        deny: list("deny"),
+    }
+}
+
+/// Forwards script output to the log of a call or of the provider.
+struct ScriptLogSink(Arc<dyn LogSink>);
+
+impl deno::LogSink for ScriptLogSink {
+    fn log(&self, level: deno::LogLevel, script: &str, message: &str) {
+        let level = match level {
+            deno::LogLevel::Debug => LogLevel::Debug,
+            deno::LogLevel::Info => LogLevel::Info,
+            deno::LogLevel::Warning => LogLevel::Warn,
+            deno::LogLevel::Error => LogLevel::Error,
+        };
+        if self.0.enabled(level) {
+            self.0.log(level, "script", &redact_urls(message), &[("script", &redact_urls(script))]);
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! Parses the provider configuration.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use denobridge_core::Diagnostic;
+use denobridge_core::cty::{self, Value};
+
+use super::configuration;
+use super::write_only::Detection;
+use denobridge_deno::install::Source;
+use denobridge_deno::limits::setting;
+use denobridge_deno::{
+    Configuration, Deno, DenoSource, FindError, Inherited, Limits, Remote, ScriptSpec, Search, Transport,
+    VersionRequest,
+};
+
+/// The provider's configuration.
+pub(crate) struct Settings {
+    /// The run settings that all scripts share.
+    pub script: ScriptSpec,
+    /// Whether a run setting is unknown until apply, so that no script can run.
+    pub is_unknown: bool,
+    pub limits: Limits,
+    /// The params of `configure`.
+    pub configuration: Configuration,
+    /// The default for resources that do not set it.
+    pub detect_write_only_changes: Detection,
+}
+
+/// The settings that must be known to run a script.
+const ESSENTIAL_SETTINGS: [&str; 8] = [
+    "deno_binary_path",
+    "deno_version",
+    "deno_download",
+    "deno_mirror",
+    "inherit_environment",
+    "fresh_processes",
+    "transport",
+    "remote",
+];
+
+impl Settings {
+    /// Parses the provider configuration. Deno is not located until a script runs, so it may be missing.
+    pub fn read(config: &Value) -> Result<Self, Diagnostic> {
+        let limits = read_limits(config)?;
+        let is_unknown =
+            ESSENTIAL_SETTINGS.iter().any(|name| config.attribute(name).is_some_and(|value| !value.is_wholly_known()));
+        let deno = match is_unknown {
+            true => Deno::from(FindError::Unknown),
+            false => read_search(config, &limits)?.into(),
+        };
+        let script = ScriptSpec {
+            inherited: read_inherited(config),
+            fresh: bool_setting(config, "fresh_processes").unwrap_or(false),
+            transport: read_transport(config)?,
+            remote: read_remote(config)?.map(Arc::new),
+            ..ScriptSpec::new(deno, "")
+        };
+        Ok(Self {
+            script,
+            is_unknown,
+            limits,
+            configuration: configuration::script_configuration(config),
+            detect_write_only_changes: Detection::from_config(config).unwrap_or(Detection::On),
+        })
+    }
+}
+
+fn string_setting<'v>(object: &'v Value, name: &str) -> Option<&'v str> {
+    object.attribute(name).and_then(Value::as_str).filter(|text| !text.is_empty())
+}
+
+fn bool_setting(object: &Value, name: &str) -> Option<bool> {
+    object.attribute(name).and_then(Value::as_bool)
+}
+
+fn read_search(config: &Value, limits: &Limits) -> Result<Search, Diagnostic> {
+    let version = VersionRequest::parse(string_setting(config, "deno_version")).map_err(|error| {
+        Diagnostic::error(error.summary(), format!("{error}.\n\nhint: {}", error.advice()))
+            .at(cty::Path::root().attribute("deno_version"))
+    })?;
+    let allowed = bool_setting(config, "deno_download").unwrap_or(true);
+    Ok(Search {
+        source: DenoSource::from_environment(string_setting(config, "deno_binary_path")),
+        version,
+        download: allowed.then(|| Source::new(string_setting(config, "deno_mirror"))),
+        download_limit: limits.download,
+        ..Search::from_environment()
+    })
+}
+
+fn read_inherited(config: &Value) -> Inherited {
+    let Some(names) = config.attribute("inherit_environment").and_then(Value::as_elements) else {
+        return Inherited::All;
+    };
+    Inherited::Only(names.iter().filter_map(Value::as_str).map(str::to_owned).collect())
+}
+
+fn read_transport(config: &Value) -> Result<Transport, Diagnostic> {
+    Transport::parse(string_setting(config, "transport")).map(Option::unwrap_or_default).map_err(|error| {
+        Diagnostic::error("Unknown transport", format!("{error}.")).at(cty::Path::root().attribute("transport"))
+    })
+}
+
+fn read_remote(config: &Value) -> Result<Option<Remote>, Diagnostic> {
+    let Some(given) = config.attribute("remote") else { return Ok(None) };
+    let Some(url) = string_setting(given, "url") else { return Ok(None) };
+    Remote::new(url, string_setting(given, "token")).map(Some).map_err(|error| {
+        let path = cty::Path::root().attribute("remote").attribute("url");
+        Diagnostic::error("Invalid remote URL", format!("`remote.url` {error}.")).at(path)
+    })
+}
+
+fn read_limits(config: &Value) -> Result<Limits, Diagnostic> {
+    let mut limits = Limits::default();
+    let Some(given) = config.attribute("limits").filter(|value| value.is_known() && !value.is_null()) else {
+        return Ok(limits);
+    };
+    let seconds = |name, into: &mut Duration| -> Result<(), Diagnostic> {
+        if let Some(number) = number_limit(given, name) {
+            *into = duration_limit(name, number, "at least 0.001", |number| number >= 0.001)?;
+        }
+        Ok(())
+    };
+    seconds(setting::START, &mut limits.start)?;
+    seconds(setting::STOP, &mut limits.stop)?;
+    seconds(setting::IDLE, &mut limits.idle)?;
+    seconds(setting::DOWNLOAD, &mut limits.download)?;
+    if let Some(number) = number_limit(given, setting::CALL) {
+        let limit = duration_limit(setting::CALL, number, "at least 0 (no limit)", |number| number >= 0.0)?;
+        limits.call = (!limit.is_zero()).then_some(limit);
+    }
+    if let Some(bytes) = count_limit(given, setting::MESSAGE_BYTES)? {
+        limits.message_bytes = bytes;
+    }
+    if let Some(processes) = count_limit(given, setting::PROCESSES)? {
+        limits.processes = processes;
+    }
+    Ok(limits)
+}
+
+/// A limit that is set and known. An unknown limit keeps its default during planning.
+fn number_limit<'v>(limits: &'v Value, name: &str) -> Option<&'v cty::Number> {
+    limits.attribute(name).and_then(Value::as_number)
+}
+
+/// The maximum timeout in seconds. More than thirty years is certainly a typo.
+const MAX_TIMEOUT_SECS: f64 = 1e9;
+
+fn duration_limit(
+    name: &str,
+    number: &cty::Number,
+    wanted: &str,
+    fits: impl Fn(f64) -> bool,
+) -> Result<Duration, Diagnostic> {
+    let seconds = number.to_f64();
+    let duration = Some(seconds).filter(|seconds| fits(*seconds) && *seconds <= MAX_TIMEOUT_SECS);
+    let duration = duration.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    duration.ok_or_else(|| invalid_limit(name, &format!("must be {wanted} and at most {MAX_TIMEOUT_SECS} seconds")))
+}
+
+fn count_limit(limits: &Value, name: &str) -> Result<Option<usize>, Diagnostic> {
+    let Some(number) = number_limit(limits, name) else { return Ok(None) };
+    let count = number.to_i64().and_then(|count| usize::try_from(count).ok()).filter(|count| *count > 0);
+    count.map(Some).ok_or_else(|| invalid_limit(name, "must be a positive integer"))
+}
+
+fn invalid_limit(name: &str, what: &str) -> Diagnostic {
+    Diagnostic::error("Invalid limit", format!("`limits.{name}` {what}."))
+        .at(cty::Path::root().attribute("limits").attribute(name))
+}

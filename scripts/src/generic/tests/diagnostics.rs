@@ -1,0 +1,98 @@
+//! Where diagnostics point, and what failures say.
+
+use serde_json::{Value as Json, json};
+
+use super::{ProviderFixture, value};
+
+async fn diagnostic_at(path: Json) -> String {
+    let stage = ProviderFixture::new().await;
+    let diagnostic = json!({ "severity": "warning", "summary": "s", "detail": "d", "propPath": path });
+    stage.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": [diagnostic] } } }));
+    let config = stage.config_with_props(&json!({ "rules": [{ "port": 1 }], "1": true, "v": 1 }));
+    let (_, diagnostics) = stage.plan(&config, None).await;
+    stage.render_diagnostics(&diagnostics)
+}
+
+#[tokio::test]
+async fn maps_prop_paths_to_attributes() {
+    for (path, place) in [
+        (json!([]), "warning at []: s\nd"),
+        (json!(null), "warning at []: s\nd"),
+        (json!(["props"]), "warning at [props]: s\nd"),
+        (json!(["nextProps", "v"]), "warning at [props[\"v\"]]: s\nd"),
+        (json!(["currentProps", "v"]), "warning at [props[\"v\"]]: s\nd"),
+        (json!(["v"]), "warning at [props[\"v\"]]: s\nd"),
+        (json!(["props", "1"]), "warning at [props[\"1\"]]: s\nd"),
+        (json!(["permissions", "all"]), "warning at [permissions[\"all\"]]: s\nd"),
+        (json!(["nonsense"]), "warning at []: s\nd"),
+        (
+            json!(["props", "rules", "0", "port"]),
+            "warning at [props[\"rules\"]]: s\nd\n\nAttribute path: props.rules[0].port",
+        ),
+        (json!(["props", "rules", 0]), "warning at [props[\"rules\"]]: s\nd\n\nAttribute path: props.rules[0]"),
+    ] {
+        assert_eq!(diagnostic_at(path.clone()).await, place, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn ignores_unknown_severities() {
+    let stage = ProviderFixture::new().await;
+    let diagnostics =
+        json!([{ "severity": "info", "summary": "s", "detail": "d" }, { "severity": "ERROR", "summary": "e" }]);
+    stage.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": diagnostics } } }));
+    let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
+    assert_eq!(stage.render_diagnostics(&diagnostics), "error at []: e\n");
+}
+
+#[tokio::test]
+async fn redacts_secrets_in_script_messages() {
+    let stage = ProviderFixture::new().await;
+    let says = json!([{ "severity": "error", "summary": "bad canary-1", "detail": "password canary-1 refused" }]);
+    stage.set_responses(&json!({ "create": { "result": { "diagnostics": says } } }));
+    let config = stage.config(&[("write_only_props", value(&json!({ "password": "canary-1" })))]);
+    let (_, diagnostics) = stage.apply(&config, None).await;
+    let text = stage.render_diagnostics(&diagnostics);
+    assert_eq!(text, "error at []: bad (sensitive)\npassword (sensitive) refused");
+}
+
+#[tokio::test]
+async fn reports_missing_script() {
+    let stage = ProviderFixture::new().await;
+    std::fs::remove_file(stage.script()).unwrap();
+    let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
+    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @"
+    error at [path]: Failed to modify the plan
+    Script FOLDER/played.ts does not exist.
+
+    The file FOLDER/played.ts was not found.
+
+    hint: Check `path`. Relative paths are resolved from the working directory.
+    ");
+}
+
+#[tokio::test]
+async fn reports_missing_permission() {
+    let stage = ProviderFixture::new().await;
+    let config = stage.config(&[("permissions", value(&json!({ "deny": ["write"] })))]);
+    let (_, diagnostics) = stage.plan(&config, None).await;
+    let text = stage.render_diagnostics(&diagnostics);
+    assert!(text.starts_with("error at [permissions]: Failed to modify the plan\n"), "{text}");
+    assert!(text.contains("permissions.allow"), "{text}");
+}
+
+#[tokio::test]
+async fn quotes_invalid_json_response() {
+    let stage = ProviderFixture::new().await;
+    stage.set_responses(&json!({ "modifyPlan": { "raw": "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{oops}}" } }));
+    let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
+    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    error at []: Failed to modify the plan
+    Script FOLDER/played.ts returned invalid JSON.
+
+    Failed to parse the response to "modifyPlan" (key must be a string):
+      {"jsonrpc":"2.0","id":1,"result":{oops}}
+
+    hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
+    "#);
+}

@@ -1,0 +1,265 @@
+//! What modifyPlan is asked and what may be answered.
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::Action;
+use denobridge_framework::host::ResourceState;
+use serde_json::{Value as Json, json};
+
+use super::{ProviderFixture, attribute, value};
+
+/// An object with props {"n": 1}.
+async fn existing_object() -> (ProviderFixture, ResourceState) {
+    let stage = ProviderFixture::new().await;
+    let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
+    // Forgets that the script had no modifyPlan.
+    let text = std::fs::read_to_string(stage.script()).unwrap();
+    std::fs::write(stage.script(), format!("{text}\n// changed\n")).unwrap();
+    stage.take_calls();
+    (stage, state)
+}
+
+fn set_plan_response(stage: &ProviderFixture, answer: &Json) {
+    stage.set_responses(&json!({ "modifyPlan": { "result": answer } }));
+}
+
+#[tokio::test]
+async fn detects_newly_added_modify_plan() {
+    let (stage, state) = existing_object().await;
+    set_plan_response(&stage, &json!({ "requiresReplacement": true }));
+    let plan = stage.plan_ok(&stage.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
+    assert_eq!(plan.action, Action::Replace);
+    assert_eq!(plan.requires_replace[0].to_string(), "props");
+    assert_eq!(stage.take_methods(), ["modifyPlan", "modifyPlan"], "the replacement is planned as a creation too");
+}
+
+#[tokio::test]
+async fn equivalent_prop_types_plan_no_change() {
+    let stage = ProviderFixture::new().await;
+    let strings = |items: &[&str]| items.iter().map(Value::string).collect::<Vec<_>>();
+    let tags = |tags: Value| stage.config(&[("props", Value::object([("tags", tags)]))]);
+    let state = stage.apply_ok(&tags(Value::list(Type::String, strings(&["a", "b"]))), None).await;
+    let same = [Value::tuple(strings(&["a", "b"])), Value::set(Type::String, strings(&["b", "a"]))];
+    for same in same {
+        assert_eq!(stage.plan_ok(&tags(same), Some(&state)).await.action, Action::NoOp);
+    }
+    let other = Value::tuple(strings(&["b", "a"]));
+    assert_eq!(stage.plan_ok(&tags(other), Some(&state)).await.action, Action::Update);
+}
+
+#[tokio::test]
+async fn sends_unknown_values_as_null_with_paths() {
+    let stage = ProviderFixture::new().await;
+    set_plan_response(&stage, &json!({ "noChanges": true }));
+    let props = Value::object([
+        ("known", Value::string("k")),
+        ("late", Value::unknown(Type::String)),
+        ("list", Value::tuple([Value::unknown(Type::Dynamic)])),
+    ]);
+    stage.plan_ok(&stage.config(&[("props", props)]), None).await;
+    let asked = stage.take_calls().remove(0);
+    assert!(asked.contains(r#""nextProps":{"known":"k","late":null,"list":[null]}"#), "{asked}");
+    assert!(asked.contains(r#""unknownPaths":[["nextProps","late"],["nextProps","list",0]]"#), "{asked}");
+    stage.plan_ok(&stage.config(&[("props", Value::unknown(Type::Dynamic))]), None).await;
+    let asked = stage.take_calls().remove(0);
+    assert!(asked.contains(r#""nextProps":{},"#) && asked.contains(r#""unknownPaths":[["nextProps"]]"#), "{asked}");
+}
+
+#[tokio::test]
+async fn hides_schema_errors_for_unknown_values() {
+    let stage = ProviderFixture::new().await;
+    let issue = |path: Json| json!({ "severity": "error", "summary": "Zod Validation Issue", "detail": "expected string", "propPath": path });
+    set_plan_response(
+        &stage,
+        &json!({ "diagnostics": [issue(json!(["props", "late"])), issue(json!(["nextProps", "late", "x"]))] }),
+    );
+    let props = Value::object([("known", Value::string("k")), ("late", Value::unknown(Type::String))]);
+    let config = stage.config(&[("props", props)]);
+    let (plan, diagnostics) = stage.plan(&config, None).await;
+    assert!(plan.is_some() && diagnostics.is_empty(), "{diagnostics:?}");
+    set_plan_response(&stage, &json!({ "diagnostics": [issue(json!(["props", "known"]))] }));
+    let (plan, _) = stage.plan(&config, None).await;
+    assert!(plan.is_none());
+}
+
+#[tokio::test]
+async fn calls_modify_plan_without_permissions() {
+    let stage = ProviderFixture::new().await;
+    let script = stage.folder.path().join("bare.ts");
+    let text = include_str!("testdata/played.ts");
+    // No permission at all: it can neither write down calls nor read answers.
+    let text = text.replace("Deno.writeTextFileSync", "((..._: unknown[]) => {})").replace("answers[method] ??", "");
+    let answer = r#"if (method === "modifyPlan") return { result: { diagnostics: [{ severity: "warning", summary: "asked" }] } };"#;
+    std::fs::write(&script, text.replace("switch (method) {", &format!("{answer}\n  switch (method) {{"))).unwrap();
+    let config = Value::object([("path", Value::string(script.to_str().unwrap()))]);
+    let config = stage.resource().config(&config).unwrap();
+    let (plan, diagnostics) = stage.plan(&config, None).await;
+    assert!(plan.is_some());
+    assert_eq!(stage.render_diagnostics(&diagnostics), "warning at []: asked\n");
+}
+
+#[tokio::test]
+async fn calls_modify_plan_for_every_change() {
+    let (stage, state) = existing_object().await;
+    set_plan_response(&stage, &json!({ "requiresReplacement": true }));
+    let props = value(&json!({ "n": 1 }));
+    let config = stage.config(&[("props", props.clone()), ("config_file", Value::string("/dev/null"))]);
+    let plan = stage.plan_ok(&config, Some(&state)).await;
+    assert_eq!(plan.action, Action::Replace);
+    assert_eq!(plan.requires_replace[0].to_string(), "config_file");
+    let config = stage.config(&[("props", props), ("write_only_props", value(&json!({ "secret": "s" })))]);
+    let plan = stage.plan_ok(&config, Some(&state)).await;
+    assert_eq!(plan.action, Action::Replace);
+    assert!(!stage.take_calls().join("").contains("secret"), "write-only props are not part of plans");
+}
+
+#[tokio::test]
+async fn reports_diagnostics_and_fails_on_errors() {
+    let (stage, state) = existing_object().await;
+    let warning = json!([{ "severity": "warning", "summary": "careful", "detail": "d" }]);
+    let changed = stage.config_with_props(&json!({ "n": 2 }));
+    for answer in [
+        json!({ "noChanges": true, "diagnostics": warning }),
+        json!({ "requiresReplacement": true, "diagnostics": warning }),
+        json!({ "requiresReplacement": false, "diagnostics": warning }),
+        json!({ "modifiedProps": { "n": 2 }, "diagnostics": warning }),
+        json!({ "diagnostics": warning }),
+    ] {
+        set_plan_response(&stage, &answer);
+        let (plan, diagnostics) = stage.plan(&changed, Some(&state)).await;
+        assert!(
+            plan.is_some() && stage.render_diagnostics(&diagnostics).contains("careful"),
+            "{answer}: {diagnostics:?}"
+        );
+    }
+    let error = json!([{ "severity": "error", "summary": "no", "detail": "d" }]);
+    set_plan_response(&stage, &json!({ "noChanges": true, "diagnostics": error }));
+    let (plan, diagnostics) = stage.plan(&changed, Some(&state)).await;
+    assert!(plan.is_none());
+    assert_eq!(stage.render_diagnostics(&diagnostics), "error at []: no\nd");
+}
+
+#[tokio::test]
+async fn modified_props_must_match_config_or_state() {
+    let (stage, state) = existing_object().await;
+    let changed = stage.config_with_props(&json!({ "n": 2 }));
+    set_plan_response(&stage, &json!({ "modifiedProps": { "n": 2 } }));
+    assert_eq!(stage.plan_ok(&changed, Some(&state)).await.action, Action::Update);
+    set_plan_response(&stage, &json!({ "modifiedProps": { "n": 1 } }));
+    assert_eq!(stage.plan_ok(&changed, Some(&state)).await.action, Action::NoOp);
+    set_plan_response(&stage, &json!({ "modifiedProps": { "n": 3 } }));
+    let (plan, diagnostics) = stage.plan(&changed, Some(&state)).await;
+    assert!(plan.is_none());
+    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    error at [props]: Failed to modify the plan
+    Script FOLDER/played.ts changes `props.n` in `modifiedProps`. Terraform and Pulumi do not let a provider change a configured value.
+
+    hint: only add props that the configuration omits, or return the current props to plan no change
+    "#);
+}
+
+#[tokio::test]
+async fn modified_props_defaults_cause_no_drift() {
+    let (stage, state) = existing_object().await;
+    let changed = stage.config_with_props(&json!({ "n": 2 }));
+    set_plan_response(&stage, &json!({ "modifiedProps": { "size": "small" } }));
+    let plan = stage.plan_ok(&changed, Some(&state)).await;
+    let updated = stage.resource().apply(&plan, &changed).await.expect_some();
+    let refreshed = stage.resource().refresh(&updated).await.expect_some();
+    assert_eq!(stage.plan_ok(&changed, Some(&refreshed)).await.action, Action::NoOp);
+    stage.destroy(&refreshed).await;
+    let calls = stage.take_calls();
+    for method in ["update", "read", "delete"] {
+        let has_default = |call: &String| call.starts_with(method) && call.contains(r#"{"n":2,"size":"small"}"#);
+        assert!(calls.iter().any(has_default), "{method}: {calls:#?}");
+    }
+}
+
+#[tokio::test]
+async fn omitted_planned_state_fields_are_unknown() {
+    let (stage, state) = existing_object().await;
+    let changed = stage.config_with_props(&json!({ "n": 2 }));
+    stage.set_responses(&json!({
+        "modifyPlan": { "result": { "plannedState": { "slug": "s" } } },
+        "update": { "result": { "state": { "slug": "s", "made": "again" } } },
+    }));
+    let plan = stage.plan_ok(&changed, Some(&state)).await;
+    let planned = Value::object([("slug", Value::string("s")), ("made", Value::unknown(Type::Dynamic))]);
+    assert_eq!(plan.after.attribute("state"), Some(&planned));
+    let step = stage.resource().apply(&plan, &changed).await;
+    assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
+}
+
+#[tokio::test]
+async fn delete_ignores_modified_props() {
+    let (stage, state) = existing_object().await;
+    set_plan_response(&stage, &json!({ "modifiedProps": { "n": 2 }, "requiresReplacement": true }));
+    let (left, diagnostics) = stage.destroy(&state).await;
+    assert!(left.is_none() && diagnostics.is_empty(), "{diagnostics:?}");
+}
+
+#[tokio::test]
+async fn apply_must_match_planned_state() {
+    let (stage, state) = existing_object().await;
+    let changed = stage.config_with_props(&json!({ "n": 2 }));
+    set_plan_response(&stage, &json!({ "plannedState": { "made": true } }));
+    let plan = stage.plan_ok(&changed, Some(&state)).await;
+    assert_eq!(plan.after.attribute("state"), Some(attribute(&state, "state")));
+    let step = stage.resource().apply(&plan, &changed).await;
+    assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
+    set_plan_response(&stage, &json!({ "plannedState": { "made": 5 } }));
+    let (after, diagnostics) = stage.apply(&changed, Some(&state)).await;
+    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    error at []: Failed to update resource
+    Script FOLDER/played.ts returned a `state` from "update" that differs from the `plannedState` of "modifyPlan". Dependent resources were planned with incorrect values.
+
+    Object ID: "x"
+
+    hint: return a value in `plannedState` only if it cannot change during apply
+    "#);
+    assert_eq!(attribute(&after.unwrap(), "state"), &value(&json!({ "made": true })));
+}
+
+#[tokio::test]
+async fn defers_modify_plan_for_unknown_script() {
+    let stage = ProviderFixture::new().await;
+    let config = stage.config(&[("permissions", Value::unknown(Type::Dynamic))]);
+    let (plan, diagnostics) = stage.plan(&config, None).await;
+    assert!(plan.is_some() && diagnostics.is_empty(), "{diagnostics:?}");
+    assert!(stage.take_calls().is_empty());
+}
+
+#[tokio::test]
+async fn script_change_detection_is_opt_in() {
+    let stage = ProviderFixture::new().await;
+    let edit = || {
+        let text = std::fs::read_to_string(stage.script()).unwrap();
+        std::fs::write(stage.script(), text + "// edited\n").unwrap();
+    };
+    let unasked = stage.config_with_props(&json!({ "n": 1 }));
+    let state = stage.apply_ok(&unasked, None).await;
+    assert!(attribute(&state, "script_digest").is_null());
+    edit();
+    assert_eq!(stage.plan_ok(&unasked, Some(&state)).await.action, Action::NoOp);
+
+    // To begin with it is no reason to call the script.
+    let asked = stage.config(&[("props", value(&json!({ "n": 1 }))), ("detect_script_changes", Value::bool(true))]);
+    stage.take_raw_calls();
+    let state = stage.apply_ok(&asked, Some(&state)).await;
+    assert_eq!(stage.take_methods(), Vec::<String>::new());
+    let before = attribute(&state, "script_digest").clone();
+    assert!(before.as_str().unwrap().starts_with("sha256:"));
+    assert_eq!(stage.plan_ok(&asked, Some(&state)).await.action, Action::NoOp);
+
+    edit();
+    // A script that is edited once more before the apply does not break the plan.
+    let plan = stage.plan_ok(&asked, Some(&state)).await;
+    assert_eq!(plan.action, Action::Update);
+    assert!(!plan.after.attribute("script_digest").is_some_and(Value::is_known));
+    edit();
+    stage.take_raw_calls();
+    let state = stage.apply_ok(&asked, Some(&state)).await;
+    assert_eq!(stage.take_methods(), ["modifyPlan", "update"]);
+    assert_ne!(attribute(&state, "script_digest"), &before);
+    assert_eq!(attribute(&state, "write_only_props_version"), &Value::number(1));
+    assert_eq!(stage.plan_ok(&asked, Some(&state)).await.action, Action::NoOp);
+}

@@ -1,0 +1,63 @@
+//! The `reportId` notification, from a script that does not use the library.
+
+use denobridge_core::planning::Action;
+use denobridge_framework::host::ResourceState;
+use serde_json::{Value as Json, json};
+
+use super::{ProviderFixture, attribute};
+
+async fn create(stage: &ProviderFixture, report: Json, mut ending: Json) -> Option<ResourceState> {
+    ending["reportId"] = report;
+    stage.set_responses(&json!({ "create": ending }));
+    stage.apply(&stage.config_with_props(&json!({})), None).await.0
+}
+
+fn failure() -> Json {
+    json!({ "error": { "code": -32000, "message": "not ready" } })
+}
+
+#[tokio::test]
+async fn every_failure_leaves_tainted_object() {
+    let stage = ProviderFixture::new().await;
+    for ending in [
+        failure(),
+        json!({ "result": { "diagnostics": [{ "severity": "error", "summary": "not ready" }] } }),
+        json!({ "result": [] }),
+        json!({ "result": { "id": true } }),
+        json!({ "raw": r#"{"jsonrpc":"2.0","id":ID,"result":{oops}}"# }),
+        json!({ "exit": 3 }),
+    ] {
+        let state = create(&stage, json!({ "id": 7 }), ending.clone()).await;
+        assert!(state.is_some_and(|state| state.tainted && attribute(&state, "id").as_str() == Some("7")), "{ending}");
+    }
+}
+
+#[tokio::test]
+async fn returned_id_takes_precedence() {
+    let stage = ProviderFixture::new().await;
+    for (result, id) in [(json!({ "id": "final" }), "final"), (json!({}), "early")] {
+        let state = create(&stage, json!({ "id": "early" }), json!({ "result": result })).await.unwrap();
+        assert_eq!((attribute(&state, "id").as_str(), state.tainted), (Some(id), false));
+    }
+}
+
+#[tokio::test]
+async fn invalid_reports_are_ignored() {
+    let stage = ProviderFixture::new().await;
+    for report in [json!({}), json!({ "id": "" }), json!({ "id": "other", "requestId": 999 })] {
+        assert!(create(&stage, report.clone(), failure()).await.is_none(), "{report}");
+    }
+}
+
+#[tokio::test]
+async fn untainted_object_needs_update_until_refreshed() {
+    let stage = ProviderFixture::new().await;
+    let mut state = create(&stage, json!({ "id": "x" }), failure()).await.unwrap();
+    state.tainted = false;
+    let config = stage.config_with_props(&json!({}));
+    let updated = stage.apply_ok(&config, Some(&state)).await;
+    assert_eq!(stage.take_methods().last().unwrap(), "update");
+    for settled in [updated, stage.refresh(&state).await.0.unwrap()] {
+        assert_eq!(stage.plan_ok(&config, Some(&settled)).await.action, Action::NoOp);
+    }
+}

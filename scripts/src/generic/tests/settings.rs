@@ -1,0 +1,256 @@
+//! The provider's configuration.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use denobridge_core::Call;
+use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::cty::{Type, Value};
+use denobridge_framework::host::{HostOptions, Plan, ResourceState, Step};
+use serde_json::{Value as Json, json};
+use tokio_util::sync::CancellationToken;
+
+use super::{ProviderFixture, RESOURCE, host, value};
+use denobridge_test_support::deno;
+
+async fn configure_diagnostics(config: &Json) -> String {
+    let host = host(HostOptions::default()).await;
+    let step = host.configure(&value(config)).await;
+    let lines = step
+        .report
+        .diagnostics
+        .iter()
+        .map(|diagnostic| format!("[{}] {}: {}", diagnostic.attribute, diagnostic.summary, diagnostic.detail));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+#[tokio::test]
+async fn rejects_invalid_limits() {
+    let text = |limits: Json| async move {
+        configure_diagnostics(&json!({ "deno_binary_path": deno(), "limits": limits })).await
+    };
+    assert_eq!(
+        text(json!({ "start_timeout": 0 })).await,
+        "[limits.start_timeout] Invalid limit: `limits.start_timeout` must be at least 0.001 and at most 1000000000 seconds."
+    );
+    let text_of_processes = text(json!({ "max_processes_per_script": 1.5 })).await;
+    assert!(text_of_processes.contains("must be a positive integer"), "{text_of_processes}");
+    assert!(text(json!({ "call_timeout": -1 })).await.contains("must be at least 0 (no limit)"));
+    assert_eq!(text(json!({ "call_timeout": 0, "idle_timeout": 0.5, "max_message_bytes": 1000000 })).await, "");
+}
+
+#[tokio::test]
+async fn validate_reports_invalid_configuration() {
+    use denobridge_core::provider::ValidateProviderConfigRequest;
+    let provider = super::embedded_provider();
+    for (wrong, attribute) in [
+        (json!({ "limits": { "start_timeout": 0 } }), "limits.start_timeout"),
+        (json!({ "transport": "smoke" }), "transport"),
+        (json!({ "deno_version": "newest" }), "deno_version"),
+        (json!({ "remote": { "url": "ftp://example.com" } }), "remote.url"),
+    ] {
+        let block = super::super::schema::provider().block;
+        let config = denobridge_core::planning::conform_config(&block, &value(&wrong)).unwrap();
+        let request = ValidateProviderConfigRequest { config: config.into() };
+        let answer = provider.validate_provider_config(&Call::new(), request).await.unwrap();
+        let places: Vec<_> = answer.diagnostics.iter().map(|diagnostic| diagnostic.attribute.to_string()).collect();
+        assert_eq!(places, [attribute], "{wrong}");
+    }
+}
+
+#[tokio::test]
+async fn error_names_exceeded_limit() {
+    let stage = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.2 } })).await;
+    let text = std::fs::read_to_string(stage.script()).unwrap();
+    let hang = "if (method === \"modifyPlan\") await new Promise((done) => setTimeout(done, 60_000));\n    let answers";
+    std::fs::write(stage.script(), text.replace("let answers", hang)).unwrap();
+    let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
+    let text = stage.render_diagnostics(&diagnostics);
+    assert!(text.contains("200ms") && text.contains("call_timeout"), "{text}");
+}
+
+#[tokio::test]
+async fn missing_deno_fails_on_first_call() {
+    let host = host(HostOptions::default()).await;
+    let step = host.configure(&value(&json!({ "deno_binary_path": "/nonexistent/deno" }))).await;
+    assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
+    let resource = host.resource(RESOURCE, "r").unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let script = folder.path().join("a.ts");
+    std::fs::write(&script, "").unwrap();
+    let config = resource.config(&value(&json!({ "path": script }))).unwrap();
+    let step = resource.plan(&config, None).await;
+    let diagnostic = step.report.diagnostics.iter().next().unwrap();
+    assert_eq!(diagnostic.summary, "Failed to start Deno");
+    let detail = diagnostic.detail.replace(folder.path().to_str().unwrap(), "DIR");
+    insta::assert_snapshot!(detail, @r#"
+    Deno was not found.
+
+    Failed to run DIR/a.ts: `deno_binary_path` is set to "/nonexistent/deno", which is not an executable file.
+
+    hint: Correct the path, or unset it to use "deno" from PATH.
+    "#);
+}
+
+#[tokio::test]
+async fn plans_with_unknown_deno_path() {
+    let host = host(HostOptions::default()).await;
+    let config = Value::object([("deno_binary_path", Value::unknown(Type::String))]);
+    let step = host.configure(&config).await;
+    assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
+    let resource = host.resource(RESOURCE, "r").unwrap();
+    let config = resource.config(&value(&json!({ "path": "a.ts" }))).unwrap();
+    assert!(resource.plan(&config, None).await.value.is_some());
+}
+
+/// The names of what a script sees of the environment.
+async fn script_environment(config: &Json) -> BTreeSet<String> {
+    let stage = ProviderFixture::with_config(config).await;
+    let text = std::fs::read_to_string(stage.script()).unwrap();
+    let names = "state: { names: Object.keys(Deno.env.toObject()) }";
+    std::fs::write(stage.script(), text.replace("state: { made: true } } };", &format!("{names} }} }};"))).unwrap();
+    let config = stage.config(&[("permissions", value(&json!({ "all": true })))]);
+    let state = stage.apply_ok(&config, None).await;
+    let names = state.value.attribute("state").and_then(|state| state.attribute("names")).unwrap();
+    names.as_elements().unwrap().iter().map(|name| name.as_str().unwrap().to_owned()).collect()
+}
+
+#[tokio::test]
+async fn script_inherits_required_and_listed_variables() {
+    let all = script_environment(&json!({})).await;
+    let mut expected = script_environment(&json!({ "inherit_environment": [] })).await;
+    assert!(expected.contains("PATH") && expected.is_subset(&all), "{expected:?}");
+    let named = all.difference(&expected).next().expect("this process has further variables").clone();
+    let found = script_environment(&json!({ "inherit_environment": [named] })).await;
+    expected.insert(named);
+    assert_eq!(found, expected);
+}
+
+/// Keeps every line, with its fields.
+#[derive(Default)]
+struct RecordingLog(std::sync::Mutex<Vec<String>>);
+
+impl LogSink for RecordingLog {
+    fn enabled(&self, _: LogLevel) -> bool {
+        true
+    }
+
+    fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
+        self.0.lock().unwrap().push(format!("{level:?} {module}: {message} {fields:?}"));
+    }
+}
+
+#[tokio::test]
+async fn logs_script_output_with_secrets_redacted() {
+    let mut stage = ProviderFixture::new().await;
+    let kept = Arc::new(RecordingLog::default());
+    stage.host = stage.host.with_call(Call::new().with_log(kept.clone()));
+    let text = std::fs::read_to_string(stage.script()).unwrap();
+    let says = "console.error(`asked ${method} ${JSON.stringify(params)}`);\n    let answers";
+    std::fs::write(stage.script(), text.replace("let answers", says)).unwrap();
+    stage.set_responses(
+        &json!({ "create": { "result": { "id": "x", "sensitiveState": { "token": "canary-state" } } } }),
+    );
+    let secret = ("write_only_props", value(&json!({ "password": "canary-props" })));
+    let state = stage.apply_ok(&stage.config(&[secret]), None).await;
+    stage.refresh(&state).await;
+    stage.destroy(&state).await;
+    let lines = kept.0.lock().unwrap();
+    assert!(lines.iter().any(|line| line.starts_with("Debug script: ") && line.contains("asked create")), "{lines:#?}");
+    assert!(lines.iter().any(|line| line.contains("json-rpc: call") && line.contains("create")), "{lines:#?}");
+    let canary = lines.iter().find(|line| line.contains("canary"));
+    assert_eq!(canary, None);
+}
+
+#[tokio::test]
+async fn suggests_fix_for_misspelt_permission() {
+    let stage = ProviderFixture::new().await;
+    for list in ["allow", "deny"] {
+        let config = stage.config(&[("permissions", value(&json!({ list: ["env", "wrte=out"] })))]);
+        let text = stage.render_diagnostics(&stage.plan(&config, None).await.1);
+        assert!(text.contains(&format!("`permissions.{list}`: unknown permission \"wrte\"")), "{text}");
+        assert!(text.contains("hint: did you mean \"write\"?"), "{text}");
+    }
+}
+
+impl ProviderFixture {
+    /// From now on the script takes so long for a creation.
+    fn set_create_delay(&self, milliseconds: u32) {
+        let text = std::fs::read_to_string(self.script()).unwrap();
+        let pause = format!("await new Promise((done) => setTimeout(done, {milliseconds}))");
+        let slow = format!("if (method === \"create\") {pause};\n    let answers");
+        std::fs::write(self.script(), text.replace("let answers", &slow)).unwrap();
+    }
+
+    /// Carries out a plan, in a call that is cancelled once the script has received `create`.
+    async fn interrupted_apply(&self, plan: &Plan, config: &Value) -> Step<Option<ResourceState>> {
+        let cancellation = CancellationToken::new();
+        let host = self.host.with_call(Call::new().with_cancellation(cancellation.clone()));
+        let resource = host.resource(RESOURCE, "r").unwrap();
+        let interrupt = async {
+            let calls = self.folder.path().join("calls.jsonl");
+            let began = Instant::now();
+            while !std::fs::read_to_string(&calls).unwrap_or_default().contains(r#""method":"create""#) {
+                assert!(began.elapsed() < Duration::from_secs(60), "`create` was never called");
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+            cancellation.cancel();
+        };
+        tokio::join!(interrupt, resource.apply(plan, config)).1
+    }
+}
+
+#[tokio::test]
+async fn stores_object_created_after_interrupt() {
+    let stage = ProviderFixture::with_config(&json!({ "limits": { "stop_timeout": 60 } })).await;
+    stage.set_create_delay(600);
+    let config = stage.config_with_props(&json!({}));
+    let plan = stage.plan_ok(&config, None).await;
+    let step = stage.interrupted_apply(&plan, &config).await;
+    assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
+    assert!(step.value.is_some_and(|state| !state.tainted));
+}
+
+#[tokio::test]
+async fn operation_deadline_overrides_shorter_call_timeout() {
+    let mut stage = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.001 } })).await;
+    stage.set_create_delay(100);
+    stage.host = stage.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_secs(600))));
+    assert!(!stage.apply_ok(&stage.config_with_props(&json!({})), None).await.tainted);
+}
+
+#[tokio::test]
+async fn cancelled_and_timed_out_calls_terminate() {
+    let mut stage = ProviderFixture::with_config(&json!({ "limits": { "stop_timeout": 0.5 } })).await;
+    stage.set_create_delay(60_000);
+    let config = stage.config_with_props(&json!({}));
+    let plan = stage.plan_ok(&config, None).await;
+    let began = Instant::now();
+
+    let step = stage.interrupted_apply(&plan, &config).await;
+    assert!(step.value.is_none());
+    let text = stage.render_diagnostics(&step.report.diagnostics);
+    assert!(text.contains("was cancelled") && text.contains("may have made changes"), "{text}");
+    assert!(
+        text.contains("did not stop within 500ms of cancellation") && text.contains("increase `stop_timeout`"),
+        "{text}"
+    );
+
+    stage.host = stage.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_millis(500))));
+    let step = stage.resource().apply(&plan, &config).await;
+    let text = stage.render_diagnostics(&step.report.diagnostics);
+    assert!(text.contains("timed out") && !text.contains("call_timeout"), "{text}");
+    assert!(began.elapsed() < Duration::from_secs(50));
+}
+
+#[tokio::test]
+async fn cancelled_call_omits_timeout_hint() {
+    let stage = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 3, "stop_timeout": 60 } })).await;
+    stage.set_create_delay(60_000);
+    let config = stage.config_with_props(&json!({}));
+    let plan = stage.plan_ok(&config, None).await;
+    let step = stage.interrupted_apply(&plan, &config).await;
+    let text = stage.render_diagnostics(&step.report.diagnostics);
+    assert!(text.contains("did not complete within 3s") && !text.to_lowercase().contains("increase"), "{text}");
+}

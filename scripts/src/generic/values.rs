@@ -1,0 +1,265 @@
+//! Converts between Terraform's cty values and the JSON that scripts use.
+//!
+//! denobridge keeps numbers exact, and does not treat JavaScript's rounding as a change. JSON cannot distinguish sets,
+//! lists and tuples, or maps and objects, so [`reconcile`] restores the types of the prior value.
+
+use std::str::FromStr;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Number, NumberError, Type, Value, ValueKind};
+use denobridge_core::limits::MAX_DEPTH;
+use serde_json::{Map, Value as Json};
+use thiserror::Error;
+
+/// The resource and the attribute take up two levels.
+const MAX_VALUE_DEPTH: usize = MAX_DEPTH - 2;
+
+/// An error converting a script's JSON to a value.
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+pub(crate) enum ValueError {
+    #[error("invalid number: {0}")]
+    Number(#[from] NumberError),
+    #[error("the value is nested more than {MAX_VALUE_DEPTH} levels deep")]
+    TooDeep,
+}
+
+/// Converts a value to JSON. Unknown values become null.
+pub(crate) fn to_json(value: &Value) -> Json {
+    Writer { unknown: None }.write(value)
+}
+
+/// Converts a value to JSON and lists the paths of its unknown values. Paths start with `root`.
+pub(crate) fn to_json_with_unknowns(value: &Value, root: &str) -> (Json, Vec<Vec<Json>>) {
+    let mut unknown = UnknownPaths { path: vec![root.into()], found: Vec::new() };
+    let json = Writer { unknown: Some(&mut unknown) }.write(value);
+    (json, unknown.found)
+}
+
+struct UnknownPaths {
+    path: Vec<Json>,
+    found: Vec<Vec<Json>>,
+}
+
+struct Writer<'u> {
+    unknown: Option<&'u mut UnknownPaths>,
+}
+
+impl Writer<'_> {
+    fn write(&mut self, value: &Value) -> Json {
+        match value.kind() {
+            ValueKind::Null(_) => Json::Null,
+            ValueKind::Unknown(..) => {
+                if let Some(unknown) = &mut self.unknown {
+                    unknown.found.push(unknown.path.clone());
+                }
+                Json::Null
+            }
+            ValueKind::Bool(value) => Json::Bool(*value),
+            ValueKind::String(text) => Json::String(text.to_string()),
+            ValueKind::Number(number) => number_to_json(number),
+            ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items) => {
+                items.iter().enumerate().map(|(index, item)| self.write_child(index.into(), item)).collect()
+            }
+            ValueKind::Map(_, entries) | ValueKind::Object(entries) => entries
+                .iter()
+                .map(|(name, item)| (name.to_string(), self.write_child(Json::from(&**name), item)))
+                .collect::<Map<_, _>>()
+                .into(),
+        }
+    }
+
+    fn write_child(&mut self, step: Json, value: &Value) -> Json {
+        if let Some(unknown) = &mut self.unknown {
+            unknown.path.push(step);
+        }
+        let json = self.write(value);
+        if let Some(unknown) = &mut self.unknown {
+            unknown.path.pop();
+        }
+        json
+    }
+}
+
+fn number_to_json(number: &Number) -> Json {
+    // A formatted number is always valid JSON, so the fallback is unreachable.
+    serde_json::Number::from_str(&number.to_string()).map_or(Json::Null, Json::Number)
+}
+
+fn number_from_json(number: &serde_json::Number) -> Result<Number, NumberError> {
+    Number::from_str(number.as_str())
+}
+
+/// Infers a value from JSON. A homogeneous array becomes a list, so that users can index and iterate it. Other arrays,
+/// including empty ones, become tuples.
+pub(crate) fn from_json(json: &Json) -> Result<Value, ValueError> {
+    infer(json, MAX_VALUE_DEPTH)
+}
+
+fn infer(json: &Json, depth: usize) -> Result<Value, ValueError> {
+    let inner = |depth: usize| depth.checked_sub(1).ok_or(ValueError::TooDeep);
+    Ok(match json {
+        Json::Null => Value::null(Type::Dynamic),
+        Json::Bool(value) => Value::bool(*value),
+        Json::String(text) => Value::string(text),
+        Json::Number(number) => Value::number(number_from_json(number)?),
+        Json::Array(items) => {
+            let depth = inner(depth)?;
+            infer_array(items.iter().map(|item| infer(item, depth)).collect::<Result<_, _>>()?)
+        }
+        Json::Object(members) => {
+            let depth = inner(depth)?;
+            let attributes = members.iter().map(|(name, item)| Ok((normalize_name(name), infer(item, depth)?)));
+            Value::object(attributes.collect::<Result<Vec<_>, ValueError>>()?)
+        }
+    })
+}
+
+fn infer_array(items: Vec<Value>) -> Value {
+    let Some(first) = items.first().map(Value::ty) else { return Value::tuple([]) };
+    // A null is untyped, and Terraform cannot store a list with dynamic elements.
+    if !first.has_dynamic() && items.iter().all(|item| item.ty() == first) {
+        return Value::list(first, items);
+    }
+    Value::tuple(items)
+}
+
+/// Normalizes a name to NFC, as Terraform does for all strings.
+fn normalize_name(name: &str) -> Arc<str> {
+    if name.is_ascii() {
+        return Arc::from(name);
+    }
+    match Value::string(name).into_kind() {
+        ValueKind::String(text) => text,
+        _ => Arc::from(name),
+    }
+}
+
+/// Converts JSON that replaces `prior`. Unchanged parts keep their value and type. Changed parts keep their collection
+/// type where possible.
+pub(crate) fn reconcile(prior: &Value, json: &Json) -> Result<Value, ValueError> {
+    merge(prior, json, MAX_VALUE_DEPTH)
+}
+
+fn merge(prior: &Value, json: &Json, depth: usize) -> Result<Value, ValueError> {
+    if equals_json(prior, json) {
+        return Ok(prior.clone());
+    }
+    let Some(inner) = depth.checked_sub(1) else { return Err(ValueError::TooDeep) };
+    match (prior.kind(), json) {
+        (ValueKind::Object(before), Json::Object(members)) => {
+            let attributes = members.iter().map(|(name, item)| {
+                let name = normalize_name(name);
+                let value = match before.get(&name) {
+                    Some(prior) => merge(prior, item, inner)?,
+                    None => infer(item, inner)?,
+                };
+                Ok((name, value))
+            });
+            Ok(Value::object(attributes.collect::<Result<Vec<_>, ValueError>>()?))
+        }
+        (ValueKind::Tuple(before), Json::Array(items)) => {
+            let items = items.iter().enumerate().map(|(index, item)| match before.get(index) {
+                Some(prior) => merge(prior, item, inner),
+                None => infer(item, inner),
+            });
+            Ok(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
+        }
+        (ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Map(..) | ValueKind::Null(_), _) => {
+            match from_json_exact(json, &prior.ty(), depth)? {
+                Some(value) => Ok(value),
+                None => infer(json, depth),
+            }
+        }
+        _ => infer(json, depth),
+    }
+}
+
+/// Reads JSON as `ty`, if it matches without coercion.
+fn from_json_exact(json: &Json, ty: &Type, depth: usize) -> Result<Option<Value>, ValueError> {
+    let Some(inner) = depth.checked_sub(1) else { return Err(ValueError::TooDeep) };
+    let items = |items: &[Json], element: &Type| -> Result<Option<Vec<Value>>, ValueError> {
+        items
+            .iter()
+            .map(|item| from_json_exact(item, element, inner).transpose())
+            .collect::<Option<Result<_, _>>>()
+            .transpose()
+    };
+    Ok(match (ty, json) {
+        (Type::Dynamic, _) => Some(infer(json, depth)?),
+        (_, Json::Null) => Some(Value::null(ty.clone())),
+        (Type::String, Json::String(text)) => Some(Value::string(text)),
+        (Type::Bool, Json::Bool(value)) => Some(Value::bool(*value)),
+        (Type::Number, Json::Number(number)) => Some(Value::number(number_from_json(number)?)),
+        (Type::List(element), Json::Array(array)) => {
+            items(array, element)?.map(|items| Value::list((**element).clone(), items))
+        }
+        (Type::Set(element), Json::Array(array)) => {
+            items(array, element)?.map(|items| Value::set((**element).clone(), items))
+        }
+        (Type::Map(element), Json::Object(members)) => {
+            let entries = members.iter().filter_map(|(key, item)| {
+                from_json_exact(item, element, inner).transpose().map(|value| value.map(|value| (key, value)))
+            });
+            let entries = entries.collect::<Result<Vec<_>, _>>()?;
+            (entries.len() == members.len()).then(|| Value::map((**element).clone(), entries))
+        }
+        (Type::Tuple(types), Json::Array(array)) if types.len() == array.len() => {
+            let items = array.iter().zip(types.iter()).map(|(item, ty)| from_json_exact(item, ty, inner).transpose());
+            items.collect::<Option<Result<Vec<_>, _>>>().transpose()?.map(Value::tuple)
+        }
+        (Type::Object(object), Json::Object(members)) if object.attributes.len() == members.len() => {
+            let attributes = members.iter().map(|(name, item)| {
+                let name = normalize_name(name);
+                let ty = object.attributes.get(&name)?;
+                from_json_exact(item, ty, inner).transpose().map(|value| value.map(|value| (name, value)))
+            });
+            attributes.collect::<Option<Result<Vec<_>, _>>>().transpose()?.map(Value::object)
+        }
+        _ => None,
+    })
+}
+
+/// Whether a script's JSON equals the value, ignoring differences that JSON cannot express.
+pub(crate) fn equals_json(value: &Value, json: &Json) -> bool {
+    match (value.kind(), json) {
+        (ValueKind::Null(_), Json::Null) => true,
+        (ValueKind::Bool(left), Json::Bool(right)) => left == right,
+        (ValueKind::String(left), Json::String(right)) => {
+            **left == **right || (!right.is_ascii() && **left == *normalize_name(right))
+        }
+        (ValueKind::Number(left), Json::Number(right)) => same_number(left, right),
+        (ValueKind::List(_, left) | ValueKind::Tuple(left), Json::Array(right)) => {
+            left.len() == right.len() && left.iter().zip(right).all(|(left, right)| equals_json(left, right))
+        }
+        (ValueKind::Set(_, left), Json::Array(right)) => same_set(left, right),
+        (ValueKind::Map(_, left) | ValueKind::Object(left), Json::Object(right)) => {
+            left.len() == right.len()
+                && right
+                    .iter()
+                    .all(|(name, right)| left.get(&normalize_name(name)).is_some_and(|left| equals_json(left, right)))
+        }
+        _ => false,
+    }
+}
+
+/// Allows for JavaScript's rounding: 9007199254740993 comes back as 9007199254740992.
+fn same_number(value: &Number, json: &serde_json::Number) -> bool {
+    let Ok(number) = number_from_json(json) else { return false };
+    number == *value || Number::from_str(&value.to_f64().to_string()).is_ok_and(|rounded| rounded == number)
+}
+
+/// Ignores order and duplicates.
+fn same_set(elements: &[Value], items: &[Json]) -> bool {
+    let mut missing: Vec<bool> = vec![true; elements.len()];
+    let known = items.iter().all(|item| {
+        let position = elements.iter().position(|element| equals_json(element, item));
+        if let Some(missing) = position.and_then(|position| missing.get_mut(position)) {
+            *missing = false;
+        }
+        position.is_some()
+    });
+    known && !missing.contains(&true)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,270 @@
+//! Detects changes to write-only props without storing them. Private data holds a hash that is salted per object and
+//! deliberately slow, to resist brute-forcing short secrets.
+//!
+//! The Go provider stores a plain SHA-256 under [`PLAIN_KEY`]. That hash is used until the next update replaces it.
+
+use std::num::NonZeroU32;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use denobridge_core::cty::Value;
+use denobridge_framework::{Context, PlanEdit, PrivateData, PrivateDataError};
+use rand::RngCore as _;
+use ring::pbkdf2;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+use sha2::{Digest as _, Sha256};
+
+use super::call::attribute;
+use super::runtime::Scripts;
+use super::values;
+
+/// The attribute, of the provider and of a resource, that switches change detection on or off.
+pub(crate) const DETECT_WRITE_ONLY_CHANGES: &str = "detect_write_only_changes";
+
+const KEY: &str = "write_only_props_digest";
+const PLAIN_KEY: &str = "write_only_props_hash";
+/// About five milliseconds per hash, and therefore per guess.
+const ROUNDS: u32 = 10_000;
+
+#[derive(Serialize, Deserialize)]
+struct SaltedHash {
+    salt: String,
+    rounds: u32,
+    hash: String,
+}
+
+#[derive(Serialize, Deserialize)]
+struct PlainHash {
+    hash: String,
+}
+
+/// Whether the write-only props changed since the script last received them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Change {
+    Unchanged,
+    Changed,
+    Unknown,
+}
+
+/// Whether a changed write-only value causes an update.
+#[derive(Clone, Copy)]
+pub(crate) enum Detection {
+    On,
+    Off,
+    Unknown,
+}
+
+impl Detection {
+    /// The setting in a provider's or resource's configuration, if it is set.
+    pub(super) fn from_config(config: &Value) -> Option<Self> {
+        let setting = attribute(config, DETECT_WRITE_ONLY_CHANGES);
+        if !setting.is_known() {
+            return Some(Self::Unknown);
+        }
+        setting.as_bool().map(|on| if on { Self::On } else { Self::Off })
+    }
+}
+
+/// The change to plan for an existing object.
+///
+/// The hash is stored even while detection is off, so switching it on only detects values that the script never received.
+pub(super) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<Change, PrivateDataError> {
+    let inherited = context.provider_data::<Scripts>().map(|scripts| scripts.detect_write_only_changes);
+    let change = || compare(&plan.private, attribute(plan.config(), "write_only_props"));
+    match Detection::from_config(plan.config()).or(inherited).unwrap_or(Detection::On) {
+        Detection::On => change(),
+        Detection::Unknown if change()? != Change::Unchanged => Ok(Change::Unknown),
+        Detection::Off | Detection::Unknown => Ok(Change::Unchanged),
+    }
+}
+
+/// Compares `props` with the stored hash.
+pub(super) fn compare(private: &PrivateData, props: &Value) -> Result<Change, PrivateDataError> {
+    if !props.is_wholly_known() {
+        return Ok(Change::Unknown);
+    }
+    let same = if let Some(salted) = private.get::<SaltedHash>(KEY)? {
+        let Ok(salt) = STANDARD.decode(&salted.salt) else { return Ok(Change::Changed) };
+        // The cap stops a forged state from causing unbounded work.
+        !props.is_null() && hash(&salt, salted.rounds.min(ROUNDS * 100), props) == salted.hash
+    } else if let Some(plain) = private.get::<PlainHash>(PLAIN_KEY)? {
+        !props.is_null() && plain_hash(props) == plain.hash
+    } else {
+        props.is_null()
+    };
+    Ok(if same { Change::Unchanged } else { Change::Changed })
+}
+
+/// Stores the hash of the props that the script received.
+pub(super) fn store_hash(private: &mut PrivateData, props: &Value) -> Result<(), PrivateDataError> {
+    private.remove(PLAIN_KEY);
+    if props.is_null() {
+        private.remove(KEY);
+        return Ok(());
+    }
+    let mut salt = [0; 16];
+    rand::rng().fill_bytes(&mut salt);
+    let salted = SaltedHash { salt: STANDARD.encode(salt), rounds: ROUNDS, hash: hash(&salt, ROUNDS, props) };
+    private.set(KEY, &salted)
+}
+
+/// Copies the stored hashes when an object moves to another resource type.
+pub(crate) fn copy_hashes(from: &PrivateData, into: &mut PrivateData) -> Result<(), PrivateDataError> {
+    for key in [KEY, PLAIN_KEY] {
+        if let Some(remembered) = from.get::<Json>(key)? {
+            into.set(key, &remembered)?;
+        }
+    }
+    Ok(())
+}
+
+/// Keys are sorted and numbers are exact, so equal props serialize identically.
+fn hash(salt: &[u8], rounds: u32, props: &Value) -> String {
+    let text = values::to_json(props).to_string();
+    let rounds = NonZeroU32::new(rounds).unwrap_or(NonZeroU32::MIN);
+    let mut hash = [0; 32];
+    pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, rounds, salt, text.as_bytes(), &mut hash);
+    STANDARD.encode(hash)
+}
+
+fn plain_hash(props: &Value) -> String {
+    let mut text = String::new();
+    write_go_json(&values::to_json(props), &mut text);
+    hex::encode(Sha256::digest(text))
+}
+
+/// JSON as Go's encoder writes it.
+fn write_go_json(json: &Json, out: &mut String) {
+    let list = |out: &mut String, first: &mut bool| {
+        if !std::mem::take(first) {
+            out.push(',');
+        }
+    };
+    let mut first = true;
+    match json {
+        Json::Null => out.push_str("null"),
+        Json::Bool(value) => out.push_str(if *value { "true" } else { "false" }),
+        Json::Number(number) => out.push_str(&format_go_number(number.as_f64().unwrap_or_default())),
+        Json::String(text) => write_go_string(text, out),
+        Json::Array(items) => {
+            out.push('[');
+            for item in items {
+                list(out, &mut first);
+                write_go_json(item, out);
+            }
+            out.push(']');
+        }
+        Json::Object(members) => {
+            let mut members: Vec<_> = members.iter().collect();
+            members.sort_by_key(|(name, _)| *name);
+            out.push('{');
+            for (name, item) in members {
+                list(out, &mut first);
+                write_go_string(name, out);
+                out.push(':');
+                write_go_json(item, out);
+            }
+            out.push('}');
+        }
+    }
+}
+
+fn write_go_string(text: &str, out: &mut String) {
+    let quoted = Json::from(text).to_string();
+    for character in quoted.chars() {
+        match character {
+            '<' | '>' | '&' | '\u{2028}' | '\u{2029}' => out.push_str(&format!("\\u{:04x}", u32::from(character))),
+            other => out.push(other),
+        }
+    }
+}
+
+fn format_go_number(number: f64) -> String {
+    let size = number.abs();
+    if size != 0.0 && !(1e-6..1e21).contains(&size) {
+        let text = format!("{number:e}");
+        return if text.contains("e-") { text } else { text.replace('e', "e+") };
+    }
+    number.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use denobridge_core::cty::Type;
+    use serde_json::json;
+
+    fn secret(text: &str) -> Value {
+        Value::object([("token", Value::string(text))])
+    }
+
+    #[test]
+    fn detects_change_without_storing_secret() {
+        let mut private = PrivateData::default();
+        let none = Value::null(Type::Dynamic);
+        assert_eq!(compare(&private, &none), Ok(Change::Unchanged));
+        assert_eq!(compare(&private, &secret("one")), Ok(Change::Changed));
+        store_hash(&mut private, &secret("one")).unwrap();
+        assert_eq!(compare(&private, &secret("one")), Ok(Change::Unchanged));
+        assert_eq!(compare(&private, &secret("two")), Ok(Change::Changed));
+        assert_eq!(compare(&private, &none), Ok(Change::Changed));
+        assert_eq!(compare(&private, &Value::object([("token", Value::unknown(Type::String))])), Ok(Change::Unknown));
+        let mut other = PrivateData::default();
+        store_hash(&mut other, &secret("one")).unwrap();
+        assert_ne!(private.encode(), other.encode(), "the salt is random");
+        store_hash(&mut private, &none).unwrap();
+        assert_eq!(private.encode(), PrivateData::default().encode());
+    }
+
+    /// The expected hashes come from Python's `hashlib.pbkdf2_hmac`.
+    #[test]
+    fn stored_hashes_are_pbkdf2_hmac_sha256() {
+        let one_round = "XrM35/kv10SkYOpktw/aoY7Xg7cHSAOqTr4iC8dvuWs=";
+        for (rounds, hash) in [(10_000, "73IzLzaC/bUuMVaOZs1A+clMkHZ+Q/m2aCJE6C3eDQI="), (1, one_round), (0, one_round)]
+        {
+            let mut private = PrivateData::default();
+            let salt = STANDARD.encode("0123456789abcdef");
+            private.set(KEY, &json!({ "salt": salt, "rounds": rounds, "hash": hash })).unwrap();
+            assert_eq!(compare(&private, &secret("one")), Ok(Change::Unchanged), "{rounds} rounds");
+            assert_eq!(compare(&private, &secret("two")), Ok(Change::Changed), "{rounds} rounds");
+        }
+    }
+
+    #[test]
+    fn migrates_go_provider_hash() {
+        let mut private = PrivateData::default();
+        let hash =
+            Sha256::digest(br#"{"token":"s3cret-one"}"#).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+        private.set(PLAIN_KEY, &json!({ "hash": hash })).unwrap();
+        assert_eq!(compare(&private, &secret("s3cret-one")), Ok(Change::Unchanged));
+        assert_eq!(compare(&private, &secret("s3cret-two")), Ok(Change::Changed));
+        store_hash(&mut private, &secret("s3cret-two")).unwrap();
+        assert!(!private.contains(PLAIN_KEY));
+    }
+
+    #[test]
+    fn json_matches_go_encoding() {
+        let go = |json: Json| {
+            let mut text = String::new();
+            write_go_json(&json, &mut text);
+            text
+        };
+        assert_eq!(
+            go(json!({"b": "<&>\u{2028}\"", "a": [1, null, true]})),
+            "{\"a\":[1,null,true],\"b\":\"\\u003c\\u0026\\u003e\\u2028\\\"\"}"
+        );
+        let numbers = [
+            (0.1, "0.1"),
+            (1e21, "1e+21"),
+            (1e20, "100000000000000000000"),
+            (1e-6, "0.000001"),
+            (1.5e-7, "1.5e-7"),
+            (-2.0, "-2"),
+            (0.0, "0"),
+        ];
+        for (number, text) in numbers {
+            assert_eq!(format_go_number(number), text);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! Selects the Deno in a standalone release, unless the consumer asks for another one.
+
+use std::path::{Path, PathBuf};
+
+use denobridge_core::cty::Value;
+use denobridge_deno::release::ReleaseFolder;
+use denobridge_deno::{DenoSource, VersionRequest};
+use semver::Version;
+
+use super::ScriptPackage;
+
+const PATH_SETTING: &str = "deno_binary_path";
+
+pub(super) struct BundledDeno {
+    program: PathBuf,
+    version: Version,
+}
+
+impl BundledDeno {
+    /// The Deno that is bundled with the package's scripts, if any.
+    pub fn from_package(package: &ScriptPackage) -> Option<Self> {
+        let release = ReleaseFolder::containing(Path::new(&package.scripts.first()?.location))?;
+        release.bundled_deno().map(|(program, version)| Self { program, version })
+    }
+
+    /// The executable, unless `DENOBRIDGE_DENO` is set or `deno_version` excludes it.
+    pub fn select(&self, deno_version: Option<&str>) -> Option<PathBuf> {
+        let matches = VersionRequest::parse(deno_version).is_ok_and(|wish| wish.accepts(&self.version));
+        (matches && DenoSource::from_environment(None).variable.is_none()).then(|| self.program.clone())
+    }
+
+    /// Makes the executable the default `deno_binary_path` in a configuration of the generic provider.
+    pub fn apply_default(&self, config: Value) -> Value {
+        let is_unset = config.attribute(PATH_SETTING).is_none_or(|path| path.is_null() || path.as_str() == Some(""));
+        match self.select(config.attribute("deno_version").and_then(Value::as_str)).filter(|_| is_unset) {
+            Some(program) => config.with_attribute(PATH_SETTING, Value::string(program.to_string_lossy())),
+            None => config,
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! Caches script schemas by the digest of their code.
+//!
+//! ```text
+//! CACHE/descriptions/SHA256.json     written atomically
+//! ```
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use denobridge_core::Call;
+use denobridge_core::call::LogLevel;
+
+use super::CollectedScript;
+use super::fingerprint::Fingerprint;
+use denobridge_process::files::write_atomically;
+
+/// The maximum number of cached package versions. The oldest are evicted.
+const MAX_ENTRIES: usize = 256;
+
+pub(super) struct Cache {
+    folder: PathBuf,
+}
+
+impl Cache {
+    /// `folder` is the user's cache directory. Nothing is created until the first write.
+    pub(super) fn new(folder: &Path) -> Self {
+        Self { folder: folder.join("descriptions") }
+    }
+
+    fn file(&self, fingerprint: &Fingerprint) -> PathBuf {
+        self.folder.join(format!("{}.json", fingerprint.digest()))
+    }
+
+    /// An unreadable entry is a cache miss.
+    pub(super) fn get(&self, fingerprint: &Fingerprint) -> Option<Vec<CollectedScript>> {
+        serde_json::from_slice(&fs::read(self.file(fingerprint)).ok()?).ok()
+    }
+
+    /// Stores schemas. A failure only means that they are collected again next time.
+    pub(super) fn put(&self, call: &Call, fingerprint: &Fingerprint, collected: &[CollectedScript]) {
+        if let Err(error) = self.write(fingerprint, collected) {
+            let message = format!("failed to cache script schemas in {}: {error}", self.folder.display());
+            call.log(LogLevel::Debug, "collect", &message);
+        }
+        self.prune();
+    }
+
+    fn write(&self, fingerprint: &Fingerprint, collected: &[CollectedScript]) -> io::Result<()> {
+        fs::create_dir_all(&self.folder)?;
+        write_atomically(&self.file(fingerprint), &serde_json::to_vec(collected)?)
+    }
+
+    fn prune(&self) {
+        let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let mut files: Vec<(SystemTime, PathBuf)> =
+            entries.filter_map(|entry| Some((entry.metadata().ok()?.modified().ok()?, entry.path()))).collect();
+        files.sort_by(|one, other| other.cmp(one));
+        for (_, path) in files.into_iter().skip(MAX_ENTRIES) {
+            // Another process may have removed it already.
+            let _ = fs::remove_file(path);
+        }
+    }
+}

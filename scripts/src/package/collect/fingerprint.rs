@@ -1,0 +1,293 @@
+//! Detects changes to script code without running Deno.
+//!
+//! Without permissions, a script can only load literal specifiers and import map targets. The fingerprint therefore
+//! follows every quoted path recursively. Including a file that is not an import only causes an extra cache miss.
+//! Remote modules are pinned by `deno.lock` or by Deno's cache.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use reqwest::Url;
+use sha2::{Digest as _, Sha256};
+
+use denobridge_deno::command::ConfigurationFile;
+use denobridge_deno::library;
+use denobridge_process::files::without_dots;
+
+/// A graph with more files is unlikely to be a package, and is not cached.
+const MAX_FILES: usize = 5000;
+/// The corresponding limit on total size.
+const MAX_BYTES: u64 = 64 << 20;
+/// Extensions of source files.
+const CODE_EXTENSIONS: [&str; 8] = ["ts", "mts", "cts", "tsx", "js", "mjs", "cjs", "jsx"];
+/// Extensions of files that may map imports.
+const CONFIGURATION_EXTENSIONS: [&str; 2] = ["json", "jsonc"];
+/// Files that Deno discovers in a script's directory or its parents.
+const CONFIGURATION_FILES: [&str; 5] = ["deno.json", "deno.jsonc", "package.json", "import_map.json", "deno.lock"];
+
+/// The roots of the module graph.
+pub(super) struct Graph<'g> {
+    pub(super) configuration: &'g ConfigurationFile,
+    /// The package directory, or `None` for remote scripts.
+    pub(super) folder: Option<&'g Path>,
+    /// Paths relative to `folder`, or URLs.
+    pub(super) files: &'g [String],
+}
+
+/// Separate digests for code and for lock files, which Deno may rewrite.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Fingerprint {
+    code: String,
+    locks: String,
+}
+
+impl Fingerprint {
+    /// Whether only lock files differ.
+    pub(super) fn same_code(one: &Self, other: &Self) -> bool {
+        one.code == other.code
+    }
+
+    /// The combined digest in hexadecimal.
+    pub(super) fn digest(&self) -> String {
+        hex::encode(Sha256::digest(format!("{}{}", self.code, self.locks)))
+    }
+}
+
+impl Graph<'_> {
+    /// Returns `None` if changes cannot be detected reliably.
+    pub(super) fn fingerprint(&self, program: &Path) -> Option<Fingerprint> {
+        let mut files = Files::default();
+        if let ConfigurationFile::File(path) = self.configuration {
+            files.add_configuration_files(path.parent()?);
+            files.add(path);
+        }
+        match self.folder {
+            Some(folder) => {
+                for file in self.files {
+                    let path = folder.join(file);
+                    files.add(&path);
+                    path.ancestors().skip(1).for_each(|place| files.add_configuration_files(place));
+                }
+            }
+            None if files.has_lock() => {}
+            None => return None,
+        }
+        let files = files.into_reachable_digests()?;
+        let (mut code, mut locks) = (Sha256::new(), Sha256::new());
+        code.update(env!("CARGO_PKG_VERSION"));
+        code.update(include_str!("collector.ts"));
+        code.update(&*library::DIGEST);
+        code.update(executable_identity(program)?);
+        code.update(format!("{:?}{:?}", self.configuration, self.files));
+        for (path, digest) in files {
+            let part = if is_lock_file(&path) { &mut locks } else { &mut code };
+            part.update(format!("{path:?}"));
+            part.update(digest);
+        }
+        Some(Fingerprint { code: hex::encode(code.finalize()), locks: hex::encode(locks.finalize()) })
+    }
+}
+
+/// Identifies the Deno executable without running it.
+fn executable_identity(program: &Path) -> Option<String> {
+    let metadata = program.metadata().ok()?;
+    let modified = metadata.modified().ok()?.duration_since(SystemTime::UNIX_EPOCH).ok()?;
+    Some(format!("{program:?} {} {}", metadata.len(), modified.as_nanos()))
+}
+
+fn is_lock_file(path: &Path) -> bool {
+    path.extension().is_some_and(|end| end == "lock")
+}
+
+fn has_extension(path: &Path, ends: &[&str]) -> bool {
+    path.extension().and_then(|end| end.to_str()).is_some_and(|end| ends.contains(&end))
+}
+
+/// Files, each with its digest once it has been read.
+#[derive(Default)]
+struct Files {
+    found: BTreeMap<PathBuf, Option<[u8; 32]>>,
+    to_read: Vec<PathBuf>,
+}
+
+impl Files {
+    /// Adds a file, if there is one.
+    fn add(&mut self, path: &Path) {
+        // Deno also resolves imports lexically. Counting a file twice through different paths is harmless.
+        let path = without_dots(path);
+        if self.found.len() <= MAX_FILES && !self.found.contains_key(&path) && path.is_file() {
+            self.found.insert(path.clone(), None);
+            self.to_read.push(path);
+        }
+    }
+
+    fn add_configuration_files(&mut self, folder: &Path) {
+        CONFIGURATION_FILES.iter().for_each(|name| self.add(&folder.join(name)));
+    }
+
+    /// Adds all code under a directory, except hidden directories and `node_modules`.
+    fn add_folder(&mut self, folder: &Path) {
+        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+            let (name, path) = (entry.file_name(), entry.path());
+            let is_hidden = name.to_string_lossy().starts_with('.') || name == "node_modules";
+            match entry.file_type() {
+                Ok(kind) if kind.is_dir() && !is_hidden && self.found.len() <= MAX_FILES => self.add_folder(&path),
+                // Symlinks to directories are skipped because they may form a cycle.
+                Ok(kind)
+                    if !kind.is_dir()
+                        && (has_extension(&path, &CODE_EXTENSIONS)
+                            || has_extension(&path, &CONFIGURATION_EXTENSIONS)) =>
+                {
+                    self.add(&path);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn has_lock(&self) -> bool {
+        self.found.keys().any(|path| is_lock_file(path))
+    }
+
+    /// The digests of all reachable files.
+    fn into_reachable_digests(mut self) -> Option<BTreeMap<PathBuf, [u8; 32]>> {
+        let mut bytes = 0;
+        while let Some(path) = self.to_read.pop() {
+            bytes += path.metadata().ok()?.len();
+            if bytes > MAX_BYTES || self.found.len() > MAX_FILES {
+                return None;
+            }
+            let content = fs::read(&path).ok()?;
+            self.found.insert(path.clone(), Some(Sha256::digest(&content).into()));
+            let folder = path.parent()?;
+            let text = String::from_utf8_lossy(&content);
+            if has_extension(&path, &CODE_EXTENSIONS) {
+                string_literals(&text).for_each(|literal| self.follow_code(folder, &literal));
+            } else if has_extension(&path, &CONFIGURATION_EXTENSIONS) {
+                string_literals(&text).for_each(|literal| self.follow_configuration(folder, &literal));
+            }
+        }
+        Some(self.found.into_iter().filter_map(|(path, digest)| Some((path, digest?))).collect())
+    }
+
+    fn follow_code(&mut self, folder: &Path, literal: &Literal<'_>) {
+        let path = match literal.text {
+            address if address.starts_with("file://") => {
+                Url::parse(address).ok().and_then(|url| url.to_file_path().ok())
+            }
+            path if path.starts_with("./") || path.starts_with("../") => Some(folder.join(percent_decode(path))),
+            path if path.starts_with('/') => Some(PathBuf::from(path)),
+            _ => None,
+        };
+        let Some(path) = path else { return };
+        match literal.is_cut {
+            // Deno considers every module that a template literal could match.
+            true => self.add_folder(if literal.text.ends_with('/') { &path } else { path.parent().unwrap_or(&path) }),
+            false => {
+                self.add(&path);
+                // Sloppy imports may omit the extension, or use `.js` for a `.ts` file.
+                for end in CODE_EXTENSIONS {
+                    self.add(&path.with_extension(end));
+                }
+            }
+        }
+    }
+
+    fn follow_configuration(&mut self, folder: &Path, literal: &Literal<'_>) {
+        // Handles directory globs, such as workspace members.
+        let text = literal.text.split('*').next().unwrap_or_default();
+        if text.is_empty() || text.contains(':') {
+            return;
+        }
+        let path = folder.join(text);
+        if path.is_dir() {
+            self.add_folder(&path);
+        } else {
+            self.add(&path);
+        }
+    }
+}
+
+/// A string literal.
+struct Literal<'t> {
+    text: &'t str,
+    /// Whether this is the constant prefix of a template literal.
+    is_cut: bool,
+}
+
+/// The text between each quote and the next matching quote on its line. Every quote is treated as an opening quote.
+fn string_literals(text: &str) -> impl Iterator<Item = Literal<'_>> {
+    text.char_indices().filter(|(_, letter)| matches!(letter, '"' | '\'' | '`')).filter_map(|(start, quote)| {
+        let rest = &text[start + 1..];
+        let end = rest.find([quote, '\n'])?;
+        let inner = rest[..end].split(['?', '#']).next()?;
+        match inner.split_once("${") {
+            Some((constant, _)) => Some(Literal { text: constant, is_cut: quote == '`' }),
+            None => Some(Literal { text: inner, is_cut: false }),
+        }
+    })
+}
+
+fn percent_decode(path: &str) -> String {
+    percent_encoding::percent_decode_str(path).decode_utf8_lossy().into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn finds_all_quoted_paths() {
+        let seen = |text| string_literals(text).map(|literal: Literal<'_>| literal.text.to_owned()).collect::<Vec<_>>();
+        let text = "/* don't */ import x from \"./a.ts\"; // isn't\nimport('./b.ts')\n`./parts/${name}.ts`";
+        for path in ["./a.ts", "./b.ts", "./parts/"] {
+            assert!(seen(text).contains(&path.to_owned()), "{path}: {:?}", seen(text));
+        }
+    }
+
+    #[test]
+    fn tracks_imports_in_any_folder() {
+        let place = tempfile::tempdir().unwrap();
+        let write = |name: &str, text: &str| {
+            let path = place.path().join(name);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        };
+        write("deno", "");
+        write("infra/a.ts", "import '../shared/b.ts'; import 'mapped'; await import(`./parts/${1}.ts`);");
+        write("infra/deno.json", r#"{"imports": {"mapped": "../other/mod.ts", "@/": "./all/"}}"#);
+        for name in ["shared/b.ts", "shared/c.ts", "other/mod.ts", "infra/all/d.ts", "infra/parts/1.ts", "apart.ts"] {
+            write(name, if name == "shared/b.ts" { "export * from \"./c.ts\"" } else { "" });
+        }
+        let folder = place.path().join("infra");
+        let files = ["a.ts".to_owned()];
+        let graph = Graph { configuration: &ConfigurationFile::Discovered, folder: Some(&folder), files: &files };
+        let digest = || graph.fingerprint(&place.path().join("deno")).unwrap();
+        let mut last = digest();
+        for name in ["infra/a.ts", "shared/b.ts", "shared/c.ts", "other/mod.ts", "infra/all/d.ts", "infra/parts/1.ts"] {
+            write(name, &format!("{} // changed", fs::read_to_string(place.path().join(name)).unwrap()));
+            assert!(!Fingerprint::same_code(&last, &digest()), "{name}");
+            last = digest();
+        }
+        write("apart.ts", "changed");
+        assert_eq!(last, digest());
+        write("infra/deno.lock", "{}");
+        assert!(Fingerprint::same_code(&last, &digest()) && last.digest() != digest().digest());
+    }
+
+    #[test]
+    fn remote_scripts_require_lock_file() {
+        let place = tempfile::tempdir().unwrap();
+        let path = |name: &str| place.path().join(name);
+        fs::write(path("deno"), "").unwrap();
+        fs::write(path("deno.json"), "{}").unwrap();
+        let files = ["https://example.com/a.ts".to_owned()];
+        let configuration = ConfigurationFile::File(path("deno.json"));
+        let graph = Graph { configuration: &configuration, folder: None, files: &files };
+        assert_eq!(graph.fingerprint(&path("deno")), None);
+        fs::write(path("deno.lock"), "{}").unwrap();
+        assert!(graph.fingerprint(&path("deno")).is_some());
+    }
+}

@@ -1,0 +1,313 @@
+//! Collects the schemas of a package's scripts in one Deno process without permissions, and caches them until the code
+//! changes.
+//!
+//! ```text
+//! Collector ─► fingerprint   the code of the scripts, as a digest
+//!          ├─► cache         schemas by digest
+//!          └─► process       Deno with collector.ts: one process, restarted if a script terminates or blocks it
+//! ```
+
+mod cache;
+mod fingerprint;
+mod process;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use denobridge_core::Call;
+use denobridge_core::call::LogLevel;
+use reqwest::Url;
+use serde::{Deserialize, Serialize};
+
+use super::{Description, config_type};
+use cache::Cache;
+use denobridge_deno::command::{ConfigurationFile, Location};
+use denobridge_deno::error::{Exit, Output};
+use denobridge_deno::imports::Imports;
+use denobridge_deno::install::cache_folder;
+use denobridge_deno::program::Search;
+use denobridge_deno::{Deno, FindError};
+use denobridge_process::children::Watcher;
+use denobridge_process::files::without_dots;
+use fingerprint::{Fingerprint, Graph};
+use process::{Batch, Script};
+
+/// The environment variable for [`CollectorOptions::limit`], in seconds.
+pub const LIMIT_VARIABLE: &str = "DENOBRIDGE_DESCRIBE_TIMEOUT";
+
+/// The timeout for loading a script and getting its schema. The first start may download imports.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Files that give a subdirectory its own Deno configuration.
+const CONFIGURATION_FILES: [&str; 3] = ["deno.json", "deno.jsonc", "package.json"];
+
+/// Options for a [`Collector`].
+#[derive(Clone)]
+pub struct CollectorOptions {
+    /// The Deno that runs the scripts.
+    pub deno: Deno,
+    /// The cache directory, which gets a `descriptions` subdirectory. `None` disables caching.
+    pub cache: Option<PathBuf>,
+    /// The timeout for each script, measured from the end of the previous one.
+    pub limit: Duration,
+    /// Kills Deno if denobridge is killed.
+    pub watcher: Arc<Watcher>,
+}
+
+impl CollectorOptions {
+    /// Reads the options from the environment, and uses the default Deno.
+    ///
+    /// # Errors
+    /// [`LIMIT_VARIABLE`] is not a positive integer.
+    pub fn from_environment() -> Result<Self, CollectError> {
+        let limit = match std::env::var(LIMIT_VARIABLE).ok().filter(|text| !text.is_empty()) {
+            None => DEFAULT_TIMEOUT,
+            Some(text) => {
+                let seconds = text.parse::<u64>().ok().filter(|seconds| *seconds > 0);
+                Duration::from_secs(seconds.ok_or(CollectError::InvalidLimit { given: text })?)
+            }
+        };
+        Ok(Self { deno: Search::from_environment().into(), cache: cache_folder(), limit, watcher: Watcher::shared() })
+    }
+}
+
+/// Collects the schemas of scripts.
+#[derive(Clone)]
+pub struct Collector {
+    options: CollectorOptions,
+}
+
+/// The result for one file or URL.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CollectedScript {
+    /// The path or URL as requested.
+    pub file: String,
+    /// The result of loading the file.
+    pub outcome: Outcome,
+}
+
+/// The result of requesting a file's schema.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Outcome {
+    /// A script that declares a schema.
+    Described(Box<Description>),
+    /// A script without a `schema` method.
+    Undescribed,
+    /// A module that defines no provider.
+    NotAScript,
+    /// The file failed to load. The message is written to follow `FILE: `.
+    Failed(String),
+}
+
+/// An error that prevents collecting any schema.
+#[derive(Debug, thiserror::Error)]
+pub enum CollectError {
+    /// Deno is unavailable.
+    #[error("failed to load script schemas: {0}\nhint: {advice}", advice = .0.advice())]
+    Deno(Box<FindError>),
+    /// [`LIMIT_VARIABLE`] is not a positive integer.
+    #[error("invalid {LIMIT_VARIABLE}: expected a positive integer (seconds), found {given:?}")]
+    InvalidLimit {
+        /// The variable's value.
+        given: String,
+    },
+    /// A path or URL is invalid.
+    #[error("invalid script location {location}: {reason}")]
+    Location {
+        /// The path or URL.
+        location: String,
+        /// The cause.
+        reason: String,
+    },
+    /// Deno failed to start.
+    #[error("failed to run {} to load script schemas: {reason}", program.display())]
+    NotStarted {
+        /// The Deno executable.
+        program: PathBuf,
+        /// The operating system's error message.
+        reason: String,
+    },
+    /// Deno exited before loading any script.
+    #[error("Deno terminated with {exit} before loading the scripts in {place}{}", output.format_streams())]
+    Ended {
+        /// The folder of the package.
+        place: String,
+        /// Deno's exit status.
+        exit: Exit,
+        /// Deno's recent output.
+        output: Box<Output>,
+    },
+    /// Deno timed out before loading any script.
+    #[error(
+        "timed out after {limit:?} waiting for Deno to load the scripts in {place}{}\n\
+         hint: the first run downloads dependencies; on a slow network, increase {LIMIT_VARIABLE} (seconds)",
+        output.format_streams()
+    )]
+    Late {
+        /// The folder of the package.
+        place: String,
+        /// [`CollectorOptions::limit`].
+        limit: Duration,
+        /// Deno's recent output.
+        output: Box<Output>,
+    },
+    /// The caller cancelled the operation.
+    #[error("the operation was cancelled while loading script schemas")]
+    Cancelled,
+}
+
+impl Collector {
+    /// Creates a collector.
+    #[must_use]
+    pub fn new(options: CollectorOptions) -> Self {
+        Self { options }
+    }
+
+    /// Collects the schemas of `files`, in order. They are `/`-separated paths relative to `folder`. `config_file` is
+    /// the Deno configuration, also relative to `folder`.
+    ///
+    /// # Errors
+    /// No script could be loaded. The failure of a single script is returned as its [`Outcome`].
+    pub async fn collect(
+        &self,
+        call: &Call,
+        folder: &Path,
+        config_file: Option<&str>,
+        files: &[String],
+    ) -> Result<Vec<CollectedScript>, CollectError> {
+        let folder = without_dots(&std::path::absolute(folder).map_err(location_error(&folder.display()))?);
+        let configuration =
+            ConfigurationFile::parse(config_file, &folder).map_err(location_error(&folder.display()))?;
+        if let Some(warning) = config_type::check_outdated(&folder) {
+            call.log(LogLevel::Warn, "collect", &warning);
+        }
+        let mut rounds: BTreeMap<PathBuf, Vec<Script>> = BTreeMap::new();
+        for file in files {
+            let path = folder.join(file);
+            let address = Url::from_file_path(&path).map_err(|()| CollectError::Location {
+                location: path.display().to_string(),
+                reason: "expected an absolute path".to_owned(),
+            })?;
+            let place = match configuration {
+                ConfigurationFile::Discovered => configured_folder(&folder, &path),
+                ConfigurationFile::File(_) | ConfigurationFile::Off => folder.clone(),
+            };
+            rounds.entry(place).or_default().push(Script {
+                file: file.clone(),
+                address: address.into(),
+                location: Location::File(path),
+            });
+        }
+        let graph = Graph { configuration: &configuration, folder: Some(&folder), files };
+        let rounds = rounds.into_iter().map(|(folder, scripts)| Batch { folder, scripts, import_from: Vec::new() });
+        self.collect_batches(call, &graph, rounds.collect(), files).await
+    }
+
+    /// Collects the schemas of `https:`, `jsr:` or `npm:` scripts. `config_file` must be absolute. Results are only
+    /// cached if a `deno.lock` next to it pins the code.
+    ///
+    /// # Errors
+    /// As for [`collect`](Self::collect).
+    pub async fn collect_remote(
+        &self,
+        call: &Call,
+        config_file: Option<&Path>,
+        addresses: &[String],
+    ) -> Result<Vec<CollectedScript>, CollectError> {
+        let configuration = match config_file {
+            Some(path) => ConfigurationFile::File(path.to_owned()),
+            // Match Deno's behaviour for remote scripts. It would otherwise search from the working directory.
+            None => ConfigurationFile::Off,
+        };
+        let folder = config_file.and_then(Path::parent).map_or_else(std::env::temp_dir, Path::to_owned);
+        let mut import_from = Vec::new();
+        let mut scripts = Vec::new();
+        for address in addresses {
+            let parsed = Url::parse(address)
+                .map_err(|error| CollectError::Location { location: address.clone(), reason: error.to_string() })?;
+            if let (Some(host), Some(port)) = (parsed.host_str(), parsed.port_or_known_default()) {
+                import_from.push(format!("{host}:{port}"));
+            }
+            scripts.push(Script {
+                file: address.clone(),
+                address: parsed.into(),
+                location: Location::Remote(address.clone()),
+            });
+        }
+        import_from.sort();
+        import_from.dedup();
+        let graph = Graph { configuration: &configuration, folder: None, files: addresses };
+        self.collect_batches(call, &graph, vec![Batch { folder, scripts, import_from }], addresses).await
+    }
+
+    async fn collect_batches(
+        &self,
+        call: &Call,
+        graph: &Graph<'_>,
+        rounds: Vec<Batch>,
+        files: &[String],
+    ) -> Result<Vec<CollectedScript>, CollectError> {
+        let cache = self.options.cache.as_deref().map(Cache::new);
+        // Schemas hardly depend on the Deno version, and checking it would start a process.
+        let candidate = cache.as_ref().and_then(|_| self.options.deno.candidate());
+        let fingerprint = || graph.fingerprint(candidate.as_deref()?);
+        let before = fingerprint();
+        if let (Some(cache), Some(before)) = (&cache, &before)
+            && let Some(known) = cache.get(before)
+        {
+            return Ok(known);
+        }
+        let program =
+            denobridge_download::progress::report_to(Arc::clone(call.progress_sink()), self.options.deno.locate());
+        let program = program.await.map_err(|error| CollectError::Deno(Box::new(error)))?;
+        let rounds: Vec<_> =
+            rounds.into_iter().flat_map(|round| split_by_npm_source(round, graph.configuration)).collect();
+        let mut outcomes = BTreeMap::new();
+        for round in &rounds {
+            for (script, outcome) in round.scripts.iter().zip(self.run(call, &program, graph, round).await?) {
+                outcomes.insert(script.file.as_str(), outcome);
+            }
+        }
+        let collected = files.iter().filter_map(|file| {
+            let outcome = outcomes.get(file.as_str())?.clone();
+            Some(CollectedScript { file: file.clone(), outcome })
+        });
+        let collected: Vec<CollectedScript> = collected.collect();
+        // Meanwhile, Deno may have written the lock file, or the user may have edited the scripts.
+        let after = before.as_ref().and_then(|_| fingerprint());
+        let failed = collected.iter().any(|script| matches!(script.outcome, Outcome::Failed(_)));
+        if let (Some(cache), Some(before), Some(after)) = (cache, before, after)
+            && !failed
+            && Fingerprint::same_code(&before, &after)
+        {
+            cache.put(call, &after, &collected);
+        }
+        Ok(collected)
+    }
+}
+
+/// Separates the scripts that need Deno's npm cache, so that each script loads the same packages as when it runs alone.
+fn split_by_npm_source(round: Batch, configuration: &ConfigurationFile) -> [Batch; 2] {
+    let Batch { folder, scripts, import_from } = round;
+    let needs_cache = |script: &Script| Imports::for_script(configuration, &script.location).needs_npm_cache();
+    let (cached, others) = scripts.into_iter().partition(needs_cache);
+    [cached, others].map(|scripts| Batch { folder: folder.clone(), scripts, import_from: import_from.clone() })
+}
+
+/// The script's nearest directory inside the package that has a Deno configuration, or else the package root.
+fn configured_folder(folder: &Path, script: &Path) -> PathBuf {
+    let below = script.ancestors().skip(1).take_while(|place| *place != folder);
+    let mut configured = below.filter(|place| CONFIGURATION_FILES.iter().any(|name| place.join(name).is_file()));
+    configured.next().unwrap_or(folder).to_owned()
+}
+
+fn location_error(location: &dyn std::fmt::Display) -> impl FnOnce(io::Error) -> CollectError {
+    let location = location.to_string();
+    move |error| CollectError::Location { location, reason: error.to_string() }
+}

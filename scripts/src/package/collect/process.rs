@@ -1,0 +1,378 @@
+//! Runs `collector.ts` in Deno and parses its reports.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
+
+use denobridge_core::Call;
+use denobridge_core::call::LogLevel;
+use denobridge_core::url::redact_urls;
+use rand::Rng as _;
+use serde::Deserialize;
+use serde_json::Value as Json;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
+use tokio::process::ChildStdout;
+use tokio::task::JoinHandle;
+
+use super::fingerprint::Graph;
+use super::{CollectError, Collector, LIMIT_VARIABLE, Outcome};
+use denobridge_deno::command::{ConfigurationFile, Location};
+use denobridge_deno::error::{Exit, Output};
+use denobridge_deno::imports::{Imports, Project};
+use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, Denied};
+use denobridge_deno::release::{PreparedRelease, ReleaseFolder};
+use denobridge_deno::stderr::{Lines, Tail};
+use denobridge_process::children::{self, SpawnedProcess};
+
+const COLLECTOR: &str = include_str!("collector.ts");
+/// The maximum schema size. Editors and code generators could not handle more.
+const MAX_SCHEMA_BYTES: usize = 16 << 20;
+/// Extra time for the collector's own timeout, which cannot fire while a script blocks the event loop.
+const TIMEOUT_MARGIN: Duration = Duration::from_secs(1);
+/// How long to wait for stderr and the exit status after Deno closes stdout.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub(super) struct Script {
+    pub(super) file: String,
+    pub(super) address: String,
+    pub(super) location: Location,
+}
+
+/// Scripts that can share one Deno process.
+pub(super) struct Batch {
+    /// Deno's working directory, where configuration discovery starts.
+    pub(super) folder: PathBuf,
+    pub(super) scripts: Vec<Script>,
+    /// The hosts of remote scripts, from which imports are allowed.
+    pub(super) import_from: Vec<String>,
+}
+
+/// A message from the collector.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+enum Report {
+    /// Loading of the script at this index has started.
+    Begun(usize),
+    /// The result for the script at this index.
+    Told(usize, ScriptReport),
+    Done,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+enum ScriptReport {
+    Described(Json),
+    Undescribed,
+    NotAScript,
+    Late,
+    Failed(Failure),
+}
+
+#[derive(Debug, Deserialize)]
+struct Failure {
+    message: String,
+    at: Option<String>,
+}
+
+impl Collector {
+    /// Loads the scripts of a round in order. If one terminates or blocks Deno, a new process loads the rest.
+    pub(super) async fn run(
+        &self,
+        call: &Call,
+        program: &Path,
+        graph: &Graph<'_>,
+        round: &Batch,
+    ) -> Result<Vec<Outcome>, CollectError> {
+        let mut outcomes = Vec::new();
+        while let Some(rest) = round.scripts.get(outcomes.len()..).filter(|rest| !rest.is_empty()) {
+            let mut deno = CollectorProcess::start(self, call, program, graph, round, rest).await?;
+            let asked = tokio::select! {
+                asked = deno.read_outcomes(rest.len(), self.options.limit) => asked,
+                () = call.cancellation().cancelled() => return Err(CollectError::Cancelled),
+            };
+            outcomes.extend(match asked {
+                Ok(asked) => asked,
+                Err(lost) => lost
+                    .into_outcomes(deno, round, self.options.limit)
+                    .await
+                    .inspect_err(|_| warn_about_encoding(call, graph, round))?,
+            });
+        }
+        Ok(outcomes)
+    }
+}
+
+/// Explains Deno's "Unexpected token on line 1 column 1" for a file that looks valid in an editor.
+fn warn_about_encoding(call: &Call, graph: &Graph<'_>, round: &Batch) {
+    if let Some(file) = Project::find(graph.configuration, Some(&round.folder)).config_with_byte_order_mark() {
+        let message = format!(
+            "Deno cannot read {} because it starts with a byte order mark\nhint: save the file as UTF-8 without one",
+            file.display()
+        );
+        call.log(LogLevel::Warn, "collect", &message);
+    }
+}
+
+/// A running collector process.
+struct CollectorProcess {
+    spawned: SpawnedProcess,
+    reports: ReportReader<ChildStdout>,
+    tail: Arc<Tail>,
+    reading: JoinHandle<()>,
+    /// Keeps the temporary files of a release.
+    _release: Option<PreparedRelease>,
+}
+
+/// Why a collector process stopped early.
+enum StopReason {
+    /// It exited or closed stdout.
+    Exited,
+    /// It timed out.
+    TimedOut,
+    /// A report exceeded the size limit.
+    TooLarge,
+}
+
+/// A collector process that stopped early, with its results so far.
+struct EarlyStop {
+    why: StopReason,
+    outcomes: Vec<Outcome>,
+    /// Whether it was loading a script.
+    at_script: bool,
+}
+
+impl CollectorProcess {
+    async fn start(
+        collector: &Collector,
+        call: &Call,
+        program: &Path,
+        graph: &Graph<'_>,
+        round: &Batch,
+        scripts: &[Script],
+    ) -> Result<Self, CollectError> {
+        let options = &collector.options;
+        let not_started =
+            |error: std::io::Error| CollectError::NotStarted { program: program.to_owned(), reason: error.to_string() };
+        let locations: Vec<_> = scripts.iter().map(|script| script.location.clone()).collect();
+        let mut command = Command::new(program);
+        let release = if let Some(release) = ReleaseFolder::containing(&round.folder) {
+            let prepared = release.prepare(program, graph.configuration, &locations, options.cache.clone()).await;
+            let prepared = prepared.map_err(not_started)?;
+            command.args(arguments(&prepared.configuration, &round.import_from)).args(&prepared.flags);
+            command.envs(prepared.environment.iter().cloned());
+            Some(prepared)
+        } else {
+            let imports = Imports::new(graph.configuration, Some(&round.folder), &locations);
+            command
+                .args(arguments(graph.configuration, &round.import_from))
+                .args(imports.flags().map_err(not_started)?);
+            None
+        };
+        command
+            .arg("-")
+            .current_dir(&round.folder)
+            .envs([("NO_COLOR", "1"), ("DENO_NO_UPDATE_CHECK", "1")])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        let message = format!("loading the schemas of {} scripts in {}", scripts.len(), round.folder.display());
+        call.log(LogLevel::Debug, "collect", &redact_urls(&message));
+        let mut spawned = children::spawn(command, Arc::clone(&options.watcher)).await.map_err(not_started)?;
+        let mark = format!("{:032x} ", rand::rng().random::<u128>());
+        let text = collector_module(&mark, options.limit, scripts);
+        let (stdin, stdout) = (spawned.child.stdin.take(), spawned.child.stdout.take());
+        if let Some(mut stdin) = stdin {
+            // Write in a separate task, which may block if Deno does not read. If Deno exits early, stderr has the
+            // cause.
+            tokio::spawn(async move { stdin.write_all(text.as_bytes()).await });
+        }
+        let tail = Arc::new(Tail::default());
+        let reading = tokio::spawn(drain_stderr(spawned.child.stderr.take(), Arc::clone(&tail)));
+        let reports = ReportReader { output: stdout, mark, line: Vec::new(), rest: Vec::new() };
+        Ok(Self { spawned, reports, tail, reading, _release: release })
+    }
+
+    /// Reads the results for `count` scripts.
+    async fn read_outcomes(&mut self, count: usize, limit: Duration) -> Result<Vec<Outcome>, EarlyStop> {
+        let mut outcomes = Vec::new();
+        let mut at_script = false;
+        while outcomes.len() < count {
+            let lost = match tokio::time::timeout(limit + TIMEOUT_MARGIN, self.reports.next()).await {
+                Ok(Ok(Report::Begun(begun))) => {
+                    at_script = begun == outcomes.len();
+                    continue;
+                }
+                Ok(Ok(Report::Told(index, outcome))) if index == outcomes.len() => {
+                    at_script = false;
+                    outcomes.push(report_to_outcome(outcome, limit));
+                    continue;
+                }
+                Ok(Ok(Report::Done | Report::Told(..)) | Err(StopReason::Exited)) => StopReason::Exited,
+                Ok(Err(why)) => why,
+                Err(_) => StopReason::TimedOut,
+            };
+            return Err(EarlyStop { why: lost, outcomes, at_script });
+        }
+        Ok(outcomes)
+    }
+
+    /// Terminates the process if necessary, and returns its exit status and output.
+    async fn terminate(mut self) -> (Exit, Output) {
+        let status = match tokio::time::timeout(EXIT_TIMEOUT, self.spawned.child.wait()).await {
+            Ok(status) => status.map_or(Exit { code: None, signal: None }, Exit::from),
+            Err(_) => Exit { code: None, signal: None },
+        };
+        self.spawned.group.kill();
+        let _ = tokio::time::timeout(EXIT_TIMEOUT, &mut self.reading).await;
+        (status, Output { stderr: self.tail.all(), stdout: Vec::new() })
+    }
+}
+
+impl Drop for CollectorProcess {
+    fn drop(&mut self) {
+        self.reading.abort();
+    }
+}
+
+impl EarlyStop {
+    /// Attributes the failure to the current script. Fails if no script had started.
+    async fn into_outcomes(
+        self,
+        deno: CollectorProcess,
+        round: &Batch,
+        limit: Duration,
+    ) -> Result<Vec<Outcome>, CollectError> {
+        let Self { why, mut outcomes, at_script } = self;
+        if !matches!(why, StopReason::Exited) {
+            deno.spawned.group.kill();
+        }
+        let place = round.folder.display().to_string();
+        let (exit, output) = deno.terminate().await;
+        let output = Box::new(output);
+        // Between scripts, only background work of an earlier script can terminate the process.
+        if !at_script && outcomes.is_empty() {
+            return Err(match why {
+                StopReason::TimedOut => CollectError::Late { place, limit, output },
+                StopReason::Exited | StopReason::TooLarge => CollectError::Ended { place, exit, output },
+            });
+        }
+        if at_script {
+            outcomes.push(Outcome::Failed(match why {
+                StopReason::Exited => {
+                    format!("Deno terminated with {exit} while loading the schema{}", output.format_streams())
+                }
+                StopReason::TimedOut => format!(
+                    "{}; the script is blocking the event loop{}",
+                    timeout_message(limit),
+                    output.format_streams()
+                ),
+                StopReason::TooLarge => format!("the `schema` response exceeds the limit of {MAX_SCHEMA_BYTES} bytes"),
+            }));
+        }
+        Ok(outcomes)
+    }
+}
+
+fn arguments(configuration: &ConfigurationFile, import_from: &[String]) -> Vec<OsString> {
+    let mut arguments: Vec<OsString> = ["run", "-q", "--no-prompt"].map(Into::into).into();
+    arguments.extend(configuration.arguments());
+    if !import_from.is_empty() {
+        let hosts: Vec<&str> = DEFAULT_IMPORT_HOSTS.into_iter().chain(import_from.iter().map(String::as_str)).collect();
+        arguments.push(format!("--allow-import={}", hosts.join(",")).into());
+    }
+    arguments
+}
+
+/// The collector's source, followed by the call that loads `scripts`.
+fn collector_module(mark: &str, limit: Duration, scripts: &[Script]) -> String {
+    let quoted = |text: &str| Json::from(text).to_string();
+    let scripts = scripts.iter().map(|script| {
+        let address = quoted(&script.address);
+        format!("  {{ address: {address}, load: () => import({address}) }},\n")
+    });
+    let scripts: String = scripts.collect();
+    format!("{COLLECTOR}\nawait collectAll({}, {}, [\n{scripts}]);\n", quoted(mark), limit.as_millis())
+}
+
+/// Drains stderr so that the pipe cannot fill, and keeps the last lines for errors.
+async fn drain_stderr(stderr: Option<impl AsyncRead + Unpin>, tail: Arc<Tail>) {
+    let Some(mut stderr) = stderr else { return };
+    let (mut lines, mut chunk) = (Lines::default(), vec![0; 16 << 10]);
+    while let Ok(count @ 1..) = stderr.read(&mut chunk).await {
+        lines.push(&chunk[..count]).into_iter().for_each(|line| tail.push(line));
+    }
+    lines.finish().into_iter().for_each(|line| tail.push(line));
+}
+
+/// Extracts reports from stdout, which scripts may also write to.
+struct ReportReader<R> {
+    output: Option<R>,
+    /// The prefix of a report line.
+    mark: String,
+    line: Vec<u8>,
+    rest: Vec<u8>,
+}
+
+impl<R: AsyncRead + Unpin> ReportReader<R> {
+    async fn next(&mut self) -> Result<Report, StopReason> {
+        loop {
+            while let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {
+                self.line.extend(self.rest.drain(..=end));
+                let line = std::mem::take(&mut self.line);
+                let report = line.strip_prefix(self.mark.as_bytes()).map(serde_json::from_slice);
+                if let Some(Ok(report)) = report {
+                    return Ok(report);
+                }
+            }
+            self.line.append(&mut self.rest);
+            if self.line.len() > MAX_SCHEMA_BYTES {
+                return Err(StopReason::TooLarge);
+            }
+            let Some(output) = &mut self.output else { return Err(StopReason::Exited) };
+            let count = output.read_buf(&mut self.rest).await.unwrap_or(0);
+            if count == 0 {
+                return Err(StopReason::Exited);
+            }
+        }
+    }
+}
+
+fn report_to_outcome(reported: ScriptReport, limit: Duration) -> Outcome {
+    match reported {
+        ScriptReport::Described(answer) => match serde_json::from_value(answer) {
+            Ok(description) => Outcome::Described(Box::new(description)),
+            Err(error) => Outcome::Failed(format!("invalid `schema` response: {error}")),
+        },
+        ScriptReport::Undescribed => Outcome::Undescribed,
+        ScriptReport::NotAScript => Outcome::NotAScript,
+        ScriptReport::Late => Outcome::Failed(format!(
+            "{}\nhint: check that the script finishes loading and responds to `health` and `schema`",
+            timeout_message(limit)
+        )),
+        ScriptReport::Failed(failure) => Outcome::Failed(failure_message(&failure)),
+    }
+}
+
+fn timeout_message(limit: Duration) -> String {
+    format!("timed out after {limit:?} waiting for the schema (timeout set by {LIMIT_VARIABLE}, in seconds)")
+}
+
+fn failure_message(failure: &Failure) -> String {
+    let place = failure.at.as_ref().map(|at| format!("\n  at {at}")).unwrap_or_default();
+    match Denied::find(&failure.message) {
+        Some(denied) if denied.permission == "import" => format!(
+            "the script imports code from {}, which Deno does not allow by default{place}",
+            denied.target.as_deref().unwrap_or("another host"),
+        ),
+        Some(denied) => format!(
+            "the script requires the `{}` permission at load time{place}\n\
+             hint: schemas are loaded without permissions; move top-level code that needs them into a method",
+            denied.allow_entry(),
+        ),
+        // Deno's load errors already include the location.
+        None if failure.at.as_ref().is_some_and(|at| failure.message.contains(at.as_str())) => failure.message.clone(),
+        None => format!("{}{place}", failure.message),
+    }
+}

@@ -1,0 +1,295 @@
+//! The collector with a real Deno.
+
+use std::fs;
+use std::io::{BufRead, BufReader, Write};
+use std::path::PathBuf;
+
+use denobridge_core::Call;
+use serde_json::json;
+
+use super::*;
+use crate::package::Kind;
+use denobridge_deno::DenoSource;
+use denobridge_process::children::WatcherProgram;
+
+/// A folder of scripts, a cache, and a Deno whose starts are counted.
+struct CollectorFixture {
+    place: tempfile::TempDir,
+    deno: PathBuf,
+    limit: Duration,
+}
+
+impl CollectorFixture {
+    fn new(files: &[(&str, &str)]) -> Self {
+        let place = tempfile::tempdir().unwrap();
+        let deno = place.path().join("counted-deno");
+        let starts = place.path().join("starts");
+        let script = format!(
+            "#!/bin/sh\necho \"$*\" >> '{}'\nexec '{}' \"$@\"\n",
+            starts.display(),
+            denobridge_test_support::deno().display()
+        );
+        denobridge_test_support::write_executable(&deno, script).unwrap();
+        let bench = Self { place, deno, limit: Duration::from_secs(60) };
+        bench.write("deno.json", &json!({ "imports": { "sdk": sdk() } }).to_string());
+        files.iter().for_each(|(name, text)| bench.write(name, text));
+        bench
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.place.path().join("infra")
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        let path = self.folder().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    /// The starts to ask scripts, apart from those that ask Deno for its version.
+    fn collector_starts(&self) -> Vec<String> {
+        let mut starts = self.all_starts();
+        starts.retain(|arguments| arguments != "--version");
+        starts
+    }
+
+    fn all_starts(&self) -> Vec<String> {
+        let text = fs::read_to_string(self.place.path().join("starts")).unwrap_or_default();
+        text.lines().map(str::to_owned).collect()
+    }
+
+    fn collector(&self) -> Collector {
+        Collector::new(CollectorOptions {
+            deno: Search { source: DenoSource::from_environment(self.deno.to_str()), ..Search::from_environment() }
+                .into(),
+            cache: Some(self.place.path().join("cache")),
+            limit: self.limit,
+            watcher: Watcher::new(WatcherProgram::None),
+        })
+    }
+
+    async fn collect(&self, files: &[&str]) -> Vec<Outcome> {
+        let files: Vec<String> = files.iter().map(|file| (*file).to_owned()).collect();
+        let collected = self.collector().collect(&Call::new(), &self.folder(), None, &files).await.unwrap();
+        assert!(collected.iter().map(|script| &script.file).eq(&files));
+        collected.into_iter().map(|script| script.outcome).collect()
+    }
+}
+
+fn sdk() -> String {
+    Url::from_file_path(denobridge_test_support::project_root().join("script-sdk/mod.ts")).unwrap().into()
+}
+
+fn expect_description(outcome: &Outcome) -> &Description {
+    match outcome {
+        Outcome::Described(description) => description,
+        other => panic!("{other:?}"),
+    }
+}
+
+fn expect_failure(outcome: &Outcome) -> &str {
+    match outcome {
+        Outcome::Failed(message) => message,
+        other => panic!("{other:?}"),
+    }
+}
+
+const ACTION: &str = r#"
+import { ActionProvider } from "sdk";
+console.log("loading");
+export default new ActionProvider({ invoke() {} }, {
+  name: "Act",
+  schema: { props: { type: "object", properties: { size: { type: "integer", default: 12345678901234567 } } } },
+});
+"#;
+
+/// A script without the library, which answers as `ANSWER` says.
+fn raw_script(answer: &str) -> String {
+    format!(
+        r#"
+        const answers: Record<string, unknown> = {{ health: {{ result: {{ ok: true }} }}, schema: {answer} }};
+        for await (const text of Deno.stdin.readable.pipeThrough(new TextDecoderStream())) {{
+          const {{ id, method }} = JSON.parse(text);
+          console.log(JSON.stringify({{ jsonrpc: "2.0", id, ...answers[method] as object }}, null, 2));
+        }}
+        "#
+    )
+}
+
+#[tokio::test]
+async fn classifies_all_scripts_in_one_process() {
+    let bench = CollectorFixture::new(&[
+        ("action.ts", ACTION),
+        ("bare.ts", "import { ActionProvider } from 'sdk';\nnew ActionProvider({ invoke() {} });"),
+        ("hand.ts", &raw_script(r#"{ result: { kind: "datasource", state: { type: "object" } } }"#)),
+        ("hand_bare.ts", &raw_script("{ error: { code: -32601, message: 'none' } }")),
+        ("helper.ts", "export { default as action } from './action.ts';"),
+        ("served.ts", "export default { fetch: () => new Response('{}') };"),
+        (
+            "served_described.ts",
+            r#"export default { fetch(request: Request) {
+              return new URL(request.url).pathname === "/schema" ? Response.json({ kind: "action" }) : new Response();
+            } };"#,
+        ),
+        ("tool.ts", "Deno.exit(0);"),
+    ]);
+    let files =
+        ["helper.ts", "action.ts", "bare.ts", "hand.ts", "hand_bare.ts", "served.ts", "served_described.ts", "tool.ts"];
+    let found = bench.collect(&files).await;
+    assert_eq!(found[0], Outcome::NotAScript, "it imports a script, and is none");
+    let action = expect_description(&found[1]);
+    assert_eq!((action.kind, action.name.as_deref()), (Kind::Action, Some("Act")));
+    assert_eq!(action.props.as_ref().unwrap()["properties"]["size"]["type"], "integer");
+    assert_eq!(found[2], Outcome::Undescribed);
+    assert_eq!(expect_description(&found[3]).kind, Kind::Datasource);
+    assert_eq!((&found[4], &found[5]), (&Outcome::Undescribed, &Outcome::Undescribed));
+    assert_eq!(expect_description(&found[6]).kind, Kind::Action);
+    assert_eq!(found[7], Outcome::NotAScript);
+    assert_eq!(bench.collector_starts(), ["run -q --no-prompt -"]);
+}
+
+#[tokio::test]
+async fn isolates_script_failures() {
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let host = server.local_addr().unwrap().to_string();
+    let mut bench = CollectorFixture::new(&[
+        ("exits.ts", "Deno.exit(3);"),
+        ("good.ts", ACTION),
+        ("imports.ts", &format!("import 'http://{host}/a.ts';")),
+        ("late.ts", "await new Promise((resolve) => setTimeout(resolve, 1_000_000));"),
+        ("missing.ts", "import './nowhere.ts';"),
+        ("reads.ts", "Deno.readTextFileSync('good.ts');"),
+        ("sick.ts", &raw_script("{}").replace("{ ok: true }", "{ ok: false }")),
+        ("syntax.ts", "const = 1;"),
+        ("throws.ts", "\nthrow new TypeError('no such thing');"),
+        ("throws_later.ts", "setTimeout(() => { throw new Error('late'); }); await new Promise(() => {});"),
+        (
+            "two.ts",
+            "import { ActionProvider } from 'sdk';\nfor (let i = 0; i < 2; i++) new ActionProvider({ invoke() {} });",
+        ),
+        ("wrong.ts", &raw_script("{ result: { kind: 'bucket' } }")),
+    ]);
+    bench.limit = Duration::from_secs(8);
+    let files = [
+        "exits.ts",
+        "imports.ts",
+        "late.ts",
+        "missing.ts",
+        "reads.ts",
+        "sick.ts",
+        "syntax.ts",
+        "throws.ts",
+        "throws_later.ts",
+        "two.ts",
+        "wrong.ts",
+        "good.ts",
+    ];
+    let found = bench.collect(&files).await;
+    assert_eq!(expect_description(&found[11]).kind, Kind::Action);
+    let place = Url::from_file_path(bench.folder()).unwrap();
+    let told = files.iter().zip(&found).take(11);
+    let told = told.map(|(file, outcome)| {
+        format!("{file}: {}\n", expect_failure(outcome).replace(place.as_str(), "file:///FOLDER"))
+    });
+    insta::assert_snapshot!(told.collect::<String>().replace(&host, "HOST"));
+}
+
+#[tokio::test]
+async fn blocking_script_restarts_deno() {
+    let mut bench = CollectorFixture::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION)]);
+    bench.limit = Duration::from_secs(8);
+    let found = bench.collect(&["busy.ts", "good.ts"]).await;
+    assert!(
+        expect_failure(&found[0])
+            .starts_with("timed out after 8s waiting for the schema (timeout set by DENOBRIDGE_DESCRIBE_")
+    );
+    assert_eq!(expect_description(&found[1]).kind, Kind::Action);
+    assert_eq!(bench.collector_starts().len(), 2);
+}
+
+#[tokio::test]
+async fn starts_deno_once_then_uses_cache() {
+    let names: Vec<String> = (0..100).map(|number| format!("script{number}.ts")).collect();
+    let bench = CollectorFixture::new(&names.iter().map(|name| (name.as_str(), ACTION)).collect::<Vec<_>>());
+    let files: Vec<&str> = names.iter().map(String::as_str).collect();
+    let first = bench.collect(&files).await;
+    assert_eq!(first.iter().map(expect_description).count(), 100);
+    assert_eq!(bench.collector_starts().len(), 1);
+    let cold = bench.all_starts();
+    assert_eq!(bench.collect(&files).await, first);
+    assert_eq!(bench.all_starts(), cold, "known");
+    bench.write("script7.ts", &ACTION.replace("\"Act\"", "\"Other\""));
+    assert_eq!(expect_description(&bench.collect(&files).await[7]).name.as_deref(), Some("Other"));
+    assert_eq!(bench.collector_starts().len(), 2, "changed");
+}
+
+#[tokio::test]
+async fn failures_are_not_cached() {
+    let bench = CollectorFixture::new(&[("a.ts", "import './later.ts';")]);
+    expect_failure(&bench.collect(&["a.ts"]).await[0]);
+    bench.write("later.ts", "");
+    assert_eq!(bench.collect(&["a.ts"]).await, [Outcome::NotAScript]);
+}
+
+#[tokio::test]
+async fn subfolder_uses_own_configuration() {
+    let bench = CollectorFixture::new(&[
+        ("a.ts", "import 'one';"),
+        ("inner/b.ts", "import 'two';"),
+        ("inner/deno.json", r#"{ "imports": { "two": "../empty.ts" } }"#),
+        ("empty.ts", ""),
+    ]);
+    bench.write("deno.json", r#"{ "imports": { "one": "./empty.ts" } }"#);
+    assert_eq!(bench.collect(&["a.ts", "inner/b.ts"]).await, [Outcome::NotAScript, Outcome::NotAScript]);
+    assert_eq!(bench.collector_starts().len(), 2);
+}
+
+#[tokio::test]
+async fn reports_invalid_configuration_once() {
+    let bench = CollectorFixture::new(&[("a.ts", "")]);
+    bench.write("deno.json", "{");
+    let files = ["a.ts".to_owned()];
+    let error = bench.collector().collect(&Call::new(), &bench.folder(), None, &files).await.unwrap_err();
+    assert!(matches!(&error, CollectError::Ended { .. }), "{error}");
+    assert!(error.to_string().contains("deno.json"), "{error}");
+}
+
+#[tokio::test]
+async fn collects_remote_scripts_by_url() {
+    let bench = CollectorFixture::new(&[]);
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let addresses = ["a.ts", "none.ts"].map(|file| format!("http://{}/{file}", server.local_addr().unwrap()));
+    std::thread::spawn(move || {
+        for mut stream in server.incoming().flatten() {
+            let head: String =
+                BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+            let (status, body) = match head.split(' ').nth(1) {
+                Some("/a.ts") => (200, "import './b.ts';"),
+                Some("/b.ts") => (200, ""),
+                _ => (404, ""),
+            };
+            let _ = write!(stream, "HTTP/1.1 {status} -\r\nConnection: close\r\n\r\n{body}");
+        }
+    });
+    let found = bench.collector().collect_remote(&Call::new(), None, &addresses).await.unwrap();
+    assert_eq!(found[0].outcome, Outcome::NotAScript);
+    assert!(expect_failure(&found[1].outcome).contains("none.ts"), "{found:?}");
+}
+
+#[tokio::test]
+async fn cancellation_returns_promptly() {
+    let bench =
+        CollectorFixture::new(&[("late.ts", "await new Promise((resolve) => setTimeout(resolve, 1_000_000));")]);
+    let call = Call::new();
+    let (collector, files) = (bench.collector(), ["late.ts".to_owned()]);
+    let folder = bench.folder();
+    let (outcome, ()) = tokio::join!(collector.collect(&call, &folder, None, &files), async {
+        let began = std::time::Instant::now();
+        while bench.collector_starts().is_empty() {
+            assert!(began.elapsed() < bench.limit, "Deno was never started");
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        call.cancellation().cancel();
+    });
+    assert!(matches!(outcome, Err(CollectError::Cancelled)));
+}

@@ -1,0 +1,327 @@
+//! Maps a component's attributes to the fields of its script's requests and responses.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::schema::{Annotations, Attribute, AttributeType};
+use denobridge_framework::schema::{SchemaKind, is_reserved};
+use denobridge_sdk_gen::{ComponentKind, native};
+use serde_json::Value as Json;
+
+use super::ComponentName;
+use crate::generic::DETECT_WRITE_ONLY_CHANGES;
+use crate::package::TypedError;
+use crate::package::error::SchemaErrorKind;
+use crate::package::rules::{Node, Rules, with_nested_defaults, with_valid_nulls};
+use crate::package::schema::{
+    Mismatch, OnMissing, Property, Role, SchemaLocation, attribute, convert_field, convert_nested, markdown,
+    read_object, script_object,
+};
+
+/// The attribute that makes a change of write-only props visible in a plan.
+pub(in crate::package) const SECRETS_VERSION: &str = "write_only_props_version";
+
+/// The schemas of a component.
+pub(in crate::package) struct ComponentSchemas<'s> {
+    /// The script's path in the package.
+    pub file: &'s str,
+    pub name: &'s ComponentName,
+    /// The input schema and the description field that holds it.
+    pub props: (&'static str, Option<&'s Json>),
+    pub write_only: Option<&'s Json>,
+    pub state: Option<&'s Json>,
+    pub sensitive_state: Option<&'s Json>,
+}
+
+/// The attributes of a component, by the part that they belong to.
+#[derive(Clone, Debug, PartialEq)]
+pub(in crate::package) struct Layout {
+    pub props: Vec<Property>,
+    pub write_only: Vec<Property>,
+    pub state: Vec<Property>,
+    pub sensitive: Vec<Property>,
+    /// The lifecycle keywords of the props and outputs.
+    pub rules: Rules,
+    write_only_rules: Rules,
+    kind: ComponentKind,
+}
+
+/// The Terraform names of the props that the configuration omits and the script chooses.
+pub(in crate::package) type OmittedProps = BTreeSet<String>;
+
+impl Layout {
+    /// Reads the schemas.
+    pub fn from_schemas(outline: &ComponentSchemas<'_>) -> Result<Self, TypedError> {
+        let part = |member: &'static str, schema: Option<&Json>| match schema {
+            Some(schema) => read_object(schema, &SchemaLocation::new(outline.file, member)),
+            None => Ok(Vec::new()),
+        };
+        let mut layout = Self {
+            props: part(outline.props.0, outline.props.1)?,
+            write_only: part("writeOnlyProps", outline.write_only)?,
+            state: part("state", outline.state)?,
+            sensitive: part("sensitiveState", outline.sensitive_state)?,
+            rules: Rules::new(None, &[], Vec::new()),
+            write_only_rules: Rules::new(None, &[], Vec::new()),
+            kind: outline.name.kind,
+        };
+        layout.check(outline)?;
+        layout.prefix_reserved_names(outline);
+        layout.check_names(outline)?;
+        let outputs =
+            layout.state.iter().chain(&layout.sensitive).filter(|output| !contains_property(&layout.props, output));
+        let fields = layout.props.iter().chain(outputs).cloned().collect();
+        layout.rules = Rules::new(outline.props.1, &[outline.state, outline.sensitive_state], fields);
+        layout.write_only_rules = Rules::new(outline.write_only, &[], layout.write_only.clone());
+        Ok(layout)
+    }
+
+    pub fn kind(&self) -> ComponentKind {
+        self.kind
+    }
+
+    fn has_id(&self) -> bool {
+        self.kind == ComponentKind::Resource
+    }
+
+    fn parts(&self, outline: &ComponentSchemas<'_>) -> [(&'static str, &Vec<Property>); 4] {
+        [
+            (outline.props.0, &self.props),
+            ("writeOnlyProps", &self.write_only),
+            ("state", &self.state),
+            ("sensitiveState", &self.sensitive),
+        ]
+    }
+
+    /// A prop may also be state. No other two parts share a name.
+    fn check(&self, outline: &ComponentSchemas<'_>) -> Result<(), TypedError> {
+        let parts = self.parts(outline);
+        for (index, (member, properties)) in parts.iter().enumerate() {
+            for property in *properties {
+                let place = SchemaLocation::new(outline.file, member).property(&property.script);
+                for (other, others) in parts.iter().take(index) {
+                    let Some(same) = others.iter().find(|other| other.script == property.script) else { continue };
+                    if *other != outline.props.0 || *member == "writeOnlyProps" {
+                        return Err(place.error(SchemaErrorKind::Twice { other }));
+                    }
+                    if same.shape.ty() != property.shape.ty() {
+                        let other = format!("{other}.{}", same.script);
+                        return Err(place.error(SchemaErrorKind::TwoTypes { other }));
+                    }
+                }
+                if *member == "writeOnlyProps" && property.facts.replaces {
+                    return Err(place.error(SchemaErrorKind::ReplacingSecret));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Prefixes reserved names with the component's name: in the host that reserves them, or in both for denobridge's.
+    fn prefix_reserved_names(&mut self, outline: &ComponentSchemas<'_>) {
+        let (has_id, tracks_secrets) = (self.has_id(), self.tracks_secrets());
+        let is_ours = |name: &str| (has_id && name == "id") || (tracks_secrets && name == SECRETS_VERSION);
+        let prefixes = outline.name.prefixes();
+        let properties =
+            [&mut self.props, &mut self.write_only, &mut self.state, &mut self.sensitive].into_iter().flatten();
+        for property in properties {
+            let is_ours = is_ours(&property.terraform);
+            if is_ours || is_reserved(SchemaKind::Other, &property.terraform) {
+                property.prefix_in_terraform(&prefixes.0);
+            }
+            if is_ours || !native::is_property_name(self.kind.level(), &property.script) {
+                property.prefix_in_pulumi(&prefixes.1);
+            }
+        }
+    }
+
+    /// Names that differ in scripts may be the same in Terraform.
+    fn check_names(&self, outline: &ComponentSchemas<'_>) -> Result<(), TypedError> {
+        let mut names: BTreeMap<&str, (&str, &Property)> = BTreeMap::new();
+        for (member, properties) in self.parts(outline) {
+            for property in properties {
+                match names.insert(&property.terraform, (member, property)) {
+                    Some((first, other)) if other.script != property.script => {
+                        let place = SchemaLocation::new(outline.file, member).property(&property.script);
+                        let other = format!("{first}.{}", other.script);
+                        let name = property.terraform.to_string();
+                        return Err(place.error(SchemaErrorKind::SameName { other, name }));
+                    }
+                    _ => {}
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The attributes, in the order of the schemas.
+    pub fn attributes(&self) -> Vec<Attribute> {
+        let given = self.props.iter().map(|property| {
+            let mut attribute = attribute(property, self.role(property));
+            self.mark_computed(&self.rules.root(), &mut attribute);
+            attribute
+        });
+        let secret = self.write_only.iter().map(|property| attribute(property, Role::WriteOnly));
+        let found = [(&self.state, false), (&self.sensitive, true)].into_iter().flat_map(|(properties, sensitive)| {
+            let own = properties.iter().filter(|property| !contains_property(&self.props, property));
+            own.map(move |property| attribute(property, Role::Computed { sensitive }))
+        });
+        given.chain(secret).chain(found).chain(self.builtin_attributes()).collect()
+    }
+
+    /// Marks the optional attributes, at any depth, that can have a value although they are not configured.
+    fn mark_computed(&self, parent: &Node<'_>, attribute: &mut Attribute) {
+        let Some(name) = attribute.annotations.as_ref().and_then(|annotations| annotations.script_name.as_ref()) else {
+            return;
+        };
+        let node = parent.nested(name);
+        let is_computed = if self.has_id() { node.is_computed() } else { node.default_function().is_some() };
+        attribute.computed |= attribute.optional && is_computed;
+        if let AttributeType::Nested(nested) = &mut attribute.ty {
+            nested.attributes.iter_mut().for_each(|inner| self.mark_computed(&node, inner));
+        }
+    }
+
+    fn role(&self, property: &Property) -> Role {
+        let sensitive = contains_property(&self.sensitive, property);
+        match sensitive || contains_property(&self.state, property) {
+            true => Role::OptionalComputed { sensitive },
+            false => Role::Input,
+        }
+    }
+
+    /// The attributes that denobridge adds.
+    fn builtin_attributes(&self) -> impl Iterator<Item = Attribute> {
+        let id = self.has_id().then(|| Attribute {
+            computed: true,
+            description: markdown(Some("The ID that the script assigned to the object.")),
+            ..Attribute::new("id", Type::String)
+        });
+        let whole = Annotations { whole_number: true, ..Annotations::default() };
+        let version = self.tracks_secrets().then(|| Attribute {
+            computed: true,
+            description: markdown(Some("A counter that increments when a write-only attribute changes.")),
+            annotations: Some(Arc::new(whole)),
+            ..Attribute::new(SECRETS_VERSION, Type::Number)
+        });
+        let switch = self.has_detection_switch().then(|| Attribute {
+            optional: true,
+            description: markdown(Some(
+                "Whether a changed write-only value causes an update. Defaults to the provider's setting.",
+            )),
+            ..Attribute::new(DETECT_WRITE_ONLY_CHANGES, Type::Bool)
+        });
+        id.into_iter().chain(version).chain(switch)
+    }
+
+    /// Whether the resource has an attribute to switch off write-only change detection. A prop of that name takes precedence.
+    pub fn has_detection_switch(&self) -> bool {
+        let mut all = [&self.props, &self.write_only, &self.state, &self.sensitive].into_iter().flatten();
+        self.tracks_secrets() && !all.any(|property| &*property.terraform == DETECT_WRITE_ONLY_CHANGES)
+    }
+
+    /// The configured value of that attribute.
+    pub fn detects_write_only_changes(&self, config: &Value) -> Value {
+        let switch = config.attribute(DETECT_WRITE_ONLY_CHANGES).filter(|_| self.has_detection_switch());
+        switch.cloned().unwrap_or_else(|| Value::null(Type::Bool))
+    }
+
+    /// Whether the component is a resource with write-only props.
+    pub fn tracks_secrets(&self) -> bool {
+        self.has_id() && !self.write_only.is_empty()
+    }
+
+    /// The props that the script chooses if the configuration omits them.
+    fn server_chosen_props(&self) -> impl Iterator<Item = &Property> {
+        let root = self.rules.root();
+        self.props.iter().filter(move |property| {
+            !property.is_required_in_config() && root.nested(&property.script).is_server_chosen()
+        })
+    }
+
+    /// The props that a configuration leaves to the script.
+    pub fn omitted_props(&self, config: &Value) -> OmittedProps {
+        let left = self
+            .server_chosen_props()
+            .filter(|property| config.attribute(&property.terraform).is_none_or(Value::is_null));
+        left.map(|property| property.terraform.to_string()).collect()
+    }
+
+    /// The server-chosen props that are missing from an imported or listed object's props.
+    pub fn missing_props(&self, props: &Value) -> OmittedProps {
+        let left =
+            self.server_chosen_props().filter(|property| props.attribute(&property.script).is_none_or(Value::is_null));
+        left.map(|property| property.terraform.to_string()).collect()
+    }
+
+    /// The props that the script gets for an object.
+    pub fn script_props(&self, object: &Value, left_out: &OmittedProps) -> Value {
+        let props = script_object(&self.props, object, &|property| !left_out.contains(&*property.terraform));
+        let root = self.rules.root();
+        with_valid_nulls(&root, &with_nested_defaults(&root, &props))
+    }
+
+    /// The write-only props of a configuration; null where none is given.
+    pub fn write_only_props(&self, config: &Value) -> Value {
+        let given = script_object(&self.write_only, config, &|_| true);
+        let is_empty = given.as_entries().is_some_and(|members| members.values().all(Value::is_null));
+        if is_empty { Value::null(Type::Dynamic) } else { with_valid_nulls(&self.write_only_rules.root(), &given) }
+    }
+
+    /// The object's state in the script's format.
+    pub fn script_state(&self, object: &Value) -> Value {
+        extract_outputs(&self.state, object)
+    }
+
+    /// The object's sensitive state in the script's format.
+    pub fn script_sensitive_state(&self, object: &Value) -> Value {
+        extract_outputs(&self.sensitive, object)
+    }
+
+    /// Fills unconfigured attributes from `answers`, the returned state and sensitive state.
+    pub fn with_outputs(
+        &self,
+        object: Value,
+        answers: [&Value; 2],
+        left_out: &OmittedProps,
+        missing: OnMissing,
+    ) -> (Value, Vec<Mismatch>) {
+        let mut mismatches = Vec::new();
+        let mut object = object;
+        for ((member, properties), answer) in self.output_properties().into_iter().zip(answers) {
+            for property in properties {
+                if self.is_configured(property, left_out) {
+                    continue;
+                }
+                let value = convert_nested(member, &mut mismatches, |mismatches| {
+                    self::convert_field(property, answer.attribute(&property.script), missing, mismatches)
+                });
+                object = object.with_attribute(Arc::clone(&property.terraform), value);
+            }
+        }
+        (object, mismatches)
+    }
+
+    /// Whether the value is configured, and so takes precedence over the response.
+    pub fn is_configured(&self, property: &Property, left_out: &OmittedProps) -> bool {
+        contains_property(&self.props, property) && !left_out.contains(&*property.terraform)
+    }
+
+    /// The output properties, by generic attribute name.
+    pub fn output_properties(&self) -> [(&'static str, &Vec<Property>); 2] {
+        [("state", &self.state), ("sensitive_state", &self.sensitive)]
+    }
+}
+
+/// Rebuilds a script's outputs from attributes. Null if the schema declares none.
+fn extract_outputs(properties: &[Property], object: &Value) -> Value {
+    match properties.is_empty() {
+        true => Value::null(Type::Dynamic),
+        false => script_object(properties, object, &|_| true),
+    }
+}
+
+fn contains_property(properties: &[Property], property: &Property) -> bool {
+    properties.iter().any(|other| other.script == property.script)
+}

@@ -1,0 +1,66 @@
+//! Typed list resources.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use denobridge_core::Diagnostics;
+use denobridge_core::cty::Value;
+use denobridge_core::schema::Schema;
+use denobridge_framework::Context;
+use denobridge_framework::erased::{ErasedListResource, ListQuery, ListSink, Listed};
+
+use super::resource::{self, TypedResource};
+use super::{Component, messages};
+use crate::generic::ScriptList;
+
+pub(in crate::package) struct TypedList {
+    /// The search criteria.
+    pub component: Component,
+    pub schema: Schema,
+    /// The resource type that is listed.
+    pub resource: Arc<TypedResource>,
+}
+
+#[async_trait]
+impl ErasedListResource for TypedList {
+    fn schema(&self) -> Schema {
+        self.schema.clone()
+    }
+
+    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
+        self.component.check_props(config)
+    }
+
+    async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
+        let component = &self.component;
+        let (asked, _) = match component.prepare_input(context, &ScriptList.schema(), &self.schema, &query.config) {
+            Ok(asked) => asked,
+            Err(wrong) => return wrong,
+        };
+        let context = component.script.context(context);
+        let (generic, mut objects) = ListSink::channel();
+        let search = async move { ScriptList.list(&context, ListQuery { config: asked, ..query }, &generic).await };
+        let hand_over = async move {
+            while let Some(listed) = objects.recv().await {
+                if !found.push(self.convert_item(listed)).await {
+                    // Dropping the receiver stops the search.
+                    break;
+                }
+            }
+        };
+        let (diagnostics, ()) = tokio::join!(search, hand_over);
+        component.layout.diagnostics(diagnostics)
+    }
+}
+
+impl TypedList {
+    fn convert_item(&self, listed: Listed) -> Listed {
+        let mut diagnostics = self.resource.component.layout.diagnostics(listed.diagnostics);
+        let object = listed.object.map(|object| {
+            let (object, mismatches) = self.resource.convert_listed(&object);
+            diagnostics.extend(messages::mismatch_error(&mismatches, &self.component.script.file, "list", ""));
+            object
+        });
+        Listed { identity: resource::object_identity(&listed.identity), object, diagnostics, ..listed }
+    }
+}

@@ -1,0 +1,137 @@
+//! Typed resources.
+
+mod apply;
+mod change;
+mod moved;
+mod plan;
+mod private;
+mod read;
+mod replacement;
+mod upgrade;
+
+use std::sync::LazyLock;
+
+use async_trait::async_trait;
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::empty_block;
+use denobridge_core::schema::{IdentityAttribute, IdentitySchema, Schema};
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::erased::{
+    Create, Delete, Import, ImportIdentity, ImportTarget, Move, MoveSource, Read, Update, Upgrade,
+};
+use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
+
+use super::Component;
+use crate::generic::{self, ScriptResource, attribute as part};
+
+/// The schema of the generic resource.
+static GENERIC: LazyLock<Schema> = LazyLock::new(|| ScriptResource.schema());
+
+pub(in crate::package) struct TypedResource {
+    pub component: Component,
+    pub schema: Schema,
+}
+
+#[async_trait]
+impl ErasedResource for TypedResource {
+    fn schema(&self) -> Schema {
+        self.schema.clone()
+    }
+
+    fn plan_modifiers(&self) -> Vec<PlanModifier> {
+        vec![PlanModifier::KeepState(denobridge_core::cty::Path::root().attribute("id"))]
+    }
+
+    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
+        self.component.check_props(config)
+    }
+
+    async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
+        self.plan(context, plan).await.unwrap_or_else(|errors| errors)
+    }
+
+    async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
+        let Create { config, planned, private } = request;
+        self.update(context, Update { config, prior: Value::null(Type::Dynamic), planned, private }).await
+    }
+
+    async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
+        self.refresh(context, request).await.unwrap_or_else(Outcome::failed)
+    }
+
+    async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
+        self.apply(context, request).await.unwrap_or_else(Outcome::failed)
+    }
+
+    async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
+        let prior = self.stored_to_generic(
+            context,
+            &request.prior,
+            request.private,
+            &private::load_omitted_props(request.private),
+        );
+        let generic = Delete { prior, private: request.private };
+        let outcome = ScriptResource.delete(&self.component.script.context(context), generic).await;
+        self.component.layout.diagnostics(outcome)
+    }
+
+    async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {
+        let ImportTarget::Id(id) = request.target;
+        self.import_by_id(id, request.private)
+    }
+
+    fn identity_schema(&self) -> Option<IdentitySchema> {
+        let id = IdentityAttribute {
+            name: "id".into(),
+            ty: Type::String,
+            required_for_import: true,
+            optional_for_import: false,
+            description: "The ID that the script assigned to the object.".to_owned(),
+        };
+        Some(IdentitySchema { version: 0, attributes: vec![id] })
+    }
+
+    fn identity(&self, _: &Context, state: &Value) -> Option<Value> {
+        Some(object_identity(state))
+    }
+
+    async fn import_by_identity(&self, _: &Context, request: ImportIdentity<'_>) -> Outcome {
+        let id = part(&request.identity, "id").as_str().unwrap_or_default();
+        self.import_by_id(id, request.private)
+    }
+
+    fn move_sources(&self) -> Vec<MoveSource> {
+        vec![MoveSource::of_type(generic::RESOURCE)]
+    }
+
+    async fn take_over(&self, _: &Context, request: Move<'_>) -> Outcome {
+        moved::move_from_generic(self, request).unwrap_or_else(Outcome::failed)
+    }
+
+    fn tolerates_invalid_state(&self) -> bool {
+        true
+    }
+
+    async fn upgrade(&self, context: &Context, request: Upgrade) -> Outcome {
+        self.upgrade_state(context, request).await.unwrap_or_else(Outcome::failed)
+    }
+}
+
+/// An object's identity. The resource type already identifies the script.
+pub(super) fn object_identity(object: &Value) -> Value {
+    let id = part(object, "id").clone().without_marks_deep();
+    Value::object([("id", if id.is_null() { Value::null(Type::String) } else { id })])
+}
+
+impl TypedResource {
+    fn import_by_id(&self, id: &str, private: &mut PrivateData) -> Outcome {
+        if id.is_empty() {
+            let detail = "The import ID must not be empty. Use the ID that the script assigned to the object.";
+            return Outcome::failed(Diagnostic::error("Invalid import ID", detail));
+        }
+        match generic::mark_imported(private) {
+            Ok(()) => Outcome::of(empty_block(&self.schema.block).with_attribute("id", Value::string(id))),
+            Err(problem) => Outcome::failed(problem),
+        }
+    }
+}

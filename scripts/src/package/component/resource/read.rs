@@ -1,0 +1,150 @@
+//! Refreshing an object. A response that violates the schema causes warnings, never an error.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::mask::carry_marks;
+use denobridge_core::planning::empty_block;
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
+use denobridge_framework::erased::Read;
+use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
+
+use super::super::layout::OmittedProps;
+use super::super::{PackageData, messages};
+use super::{TypedResource, part, private};
+use crate::generic::{self, ScriptResource};
+use crate::package::rules::{Comparer, Functions, Node, merge_remote, reset_to_default, visible_part, with_fallback};
+use crate::package::schema::{Mismatch, OnMissing, convert_field, convert_nested};
+
+impl TypedResource {
+    pub(super) async fn refresh(&self, context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostics> {
+        let Read { state, private } = request;
+        let (layout, none) = (&self.component.layout, Value::null(Type::Dynamic));
+        let (is_imported, left_out) = (generic::is_imported(private), private::load_omitted_props(private));
+        let mut object = self.stored_to_generic(context, &state, private, &left_out);
+        if is_imported {
+            // Only the ID is known.
+            for name in ["props", "state", "sensitive_state"] {
+                object = object.with_attribute(name, none.clone());
+            }
+        }
+        let outcome =
+            ScriptResource.read(&self.component.script.context(context), Read { state: object, private }).await;
+        let mut diagnostics = layout.diagnostics(outcome.diagnostics);
+        let Some(found) = outcome.state else { return Ok(Outcome { state: None, diagnostics }) };
+        let was_skipped =
+            context.provider_data::<PackageData>().is_some_and(|data| data.scripts.settings_are_unknown());
+        if was_skipped && !is_imported {
+            return Ok(Outcome { state: Some(state), diagnostics });
+        }
+        let left_out = if is_imported { layout.missing_props(part(&found, "props")) } else { left_out };
+        let mismatches = [self.prop_mismatches(&found), self.state_mismatches(&found, &left_out)].concat();
+        diagnostics
+            .extend(messages::mismatch_error(&mismatches, &self.component.script.file, "read", "").map(into_warning));
+        diagnostics.extend(self.check_undeclared_fields(&found, "read"));
+
+        let known = if is_imported { &none } else { &state };
+        let prior = private::full_fields(layout, known, private);
+        let merge = |comparer: Comparer<'_>, root: &Node<'_>| {
+            let remote = self.remote_fields(comparer, &found, &left_out);
+            (merge_remote(comparer, root, &prior, &remote), reset_to_default(comparer, root, &prior, &remote))
+        };
+        let (full, reset) =
+            self.component.evaluate(context, (&self.schema, &[&state, &self.convert_generic(&found)]), merge).await?;
+        diagnostics.extend(messages::reset_to_default_warning(&reset, &self.component.script.file));
+        let shown = visible_part(&layout.rules.root(), &layout.fields(known), &full);
+        private::store_omitted_props(private, &left_out)?;
+        private::store_hidden(private, &shown, &full)?;
+        let object = self.with_builtin_attributes(layout.with_fields(&state, &shown), &found);
+        // Drop the marks that were only added for redaction.
+        Ok(Outcome { state: Some(carry_marks(&state, object.without_marks_deep())), diagnostics })
+    }
+
+    /// The object as the server has it, without merging it into the stored one.
+    pub(super) async fn fetch(
+        &self,
+        context: &Context,
+        object: &Value,
+        private: &PrivateData,
+    ) -> Result<Option<Value>, Diagnostics> {
+        let state = self.stored_to_generic(context, object, private, &private::load_omitted_props(private));
+        let read = Read { state, private: &mut private.clone() };
+        let outcome = ScriptResource.read(&self.component.script.context(context), read).await;
+        match outcome.diagnostics.has_errors() {
+            true => Err(self.component.layout.diagnostics(outcome.diagnostics)),
+            false => Ok(outcome.state.map(|found| self.convert_generic(&found))),
+        }
+    }
+
+    /// The props and outputs of a generic object. The state decides the props that the server chose.
+    fn remote_fields(&self, comparer: Comparer<'_>, generic: &Value, left_out: &OmittedProps) -> Value {
+        let (layout, outputs) = (&self.component.layout, self.outputs(generic));
+        let props = layout
+            .props
+            .iter()
+            .filter(|property| layout.is_configured(property, left_out) || part(&outputs, &property.script).is_null());
+        let props = props.filter_map(|property| {
+            Some((Arc::clone(&property.script), part(generic, "props").attribute(&property.script)?.clone()))
+        });
+        with_fallback(comparer, &layout.rules.root(), &Value::object(props), &outputs)
+    }
+
+    /// The declared fields of a generic object's state and sensitive state.
+    pub(super) fn outputs(&self, generic: &Value) -> Value {
+        let fields = self.component.layout.output_properties().into_iter().flat_map(|(name, properties)| {
+            let state = part(generic, name);
+            properties.iter().map(|property| (Arc::clone(&property.script), part(state, &property.script).clone()))
+        });
+        Value::object(fields)
+    }
+
+    /// The attributes of a generic object that has no stored counterpart.
+    pub(super) fn convert_generic(&self, generic: &Value) -> Value {
+        let (layout, comparer) = (&self.component.layout, Comparer { functions: &Functions::default() });
+        let remote = self.remote_fields(comparer, generic, &OmittedProps::new());
+        let fields = merge_remote(comparer, &layout.rules.root(), &Value::null(Type::Dynamic), &remote);
+        self.with_builtin_attributes(layout.with_fields(&empty_block(&self.schema.block), &fields), generic)
+    }
+
+    /// The attributes of a listed object, and its values that do not match the schema.
+    pub fn convert_listed(&self, generic: &Value) -> (Value, Vec<Mismatch>) {
+        let left_out = self.component.layout.missing_props(part(generic, "props"));
+        (
+            self.convert_generic(generic),
+            [self.prop_mismatches(generic), self.state_mismatches(generic, &left_out)].concat(),
+        )
+    }
+
+    pub(super) fn prop_mismatches(&self, generic: &Value) -> Vec<Mismatch> {
+        let mut mismatches = Vec::new();
+        for property in &self.component.layout.props {
+            let value = part(generic, "props").attribute(&property.script);
+            convert_nested("props", &mut mismatches, |mismatches| {
+                convert_field(property, value, OnMissing::UseNull, mismatches)
+            });
+        }
+        mismatches
+    }
+
+    pub(super) fn state_mismatches(&self, generic: &Value, left_out: &OmittedProps) -> Vec<Mismatch> {
+        let states = [part(generic, "state"), part(generic, "sensitive_state")];
+        self.component.layout.with_outputs(Value::null(Type::Dynamic), states, left_out, OnMissing::Report).1
+    }
+
+    /// Warns about fields of the state that no attribute holds.
+    pub(super) fn check_undeclared_fields(&self, generic: &Value, method: &str) -> Option<Diagnostic> {
+        let names = self.component.layout.output_properties().into_iter().flat_map(|(name, properties)| {
+            let fields = part(generic, name).as_entries().into_iter().flatten();
+            fields
+                .filter(|(field, value)| {
+                    !value.is_null() && !properties.iter().any(|property| property.script == **field)
+                })
+                .map(move |(field, _)| format!("`{name}.{field}`"))
+        });
+        messages::undeclared_fields_warning(&names.collect::<Vec<_>>(), &self.component.script.file, method)
+    }
+}
+
+pub(super) fn into_warning(diagnostic: Diagnostic) -> Diagnostic {
+    Diagnostic { severity: Severity::Warning, ..diagnostic }
+}

@@ -1,0 +1,55 @@
+//! Deciding which attributes force a replacement.
+
+use denobridge_core::Diagnostics;
+use denobridge_core::cty::{Path, Value};
+use denobridge_core::planning::same_value;
+use denobridge_framework::{Context, PlanEdit, PrivateData};
+
+use super::{TypedResource, part, private};
+use crate::generic::planned_defaults;
+use crate::package::rules::{Comparer, Node, with_fallback};
+
+impl TypedResource {
+    /// The changed attributes that the schema marks `x-replaces`. `stored` is the private data before planning.
+    pub(super) async fn marked_replacements(
+        &self,
+        context: &Context,
+        plan: &PlanEdit,
+        config: &Value,
+        stored: &PrivateData,
+    ) -> Result<Vec<Path>, Diagnostics> {
+        let layout = &self.component.layout;
+        let prior = planned_defaults(stored).apply_to(&private::full_fields(layout, plan.prior(), stored));
+        let next = planned_defaults(&plan.private).apply_to(&layout.fields(config));
+        let assuming = async |fallback: &Value| {
+            let replacements = |comparer: Comparer<'_>, root: &Node<'_>| {
+                comparer.replacements(root, &with_fallback(comparer, root, &prior, fallback), &next)
+            };
+            let objects = [config, plan.prior(), &layout.with_fields(config, fallback)];
+            self.component.evaluate(context, (&self.schema, &objects), replacements).await
+        };
+        let paths = assuming(&prior).await?;
+        if paths.is_empty() || !assuming(&next).await?.is_empty() {
+            return Ok(paths);
+        }
+        // Only values that the state lacks would replace the object, and the server may have them already.
+        match self.fetch(context, plan.prior(), stored).await? {
+            Some(remote) => assuming(&layout.fields(&remote)).await,
+            None => Ok(paths),
+        }
+    }
+
+    /// The attributes to name when the script requires a replacement: those that change.
+    pub(super) fn requested_replacements(&self, generic: &PlanEdit, prior: &Value, planned: &Value) -> Vec<Path> {
+        let layout = &self.component.layout;
+        let paths = generic.requires_replace().iter().flat_map(|path| match path.first_attribute() {
+            Some("props") => {
+                let names = layout.props.iter().map(|property| &property.terraform);
+                let changed = names.filter(|name| !same_value(part(prior, name), part(planned, name)));
+                changed.map(|name| Path::root().attribute(name.clone())).collect()
+            }
+            _ => vec![layout.attribute_path(path)],
+        });
+        paths.filter(|path| !path.is_root()).collect()
+    }
+}

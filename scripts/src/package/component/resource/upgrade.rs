@@ -1,0 +1,138 @@
+//! Reading a state that was stored with another schema.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value, json};
+use denobridge_core::planning::empty_block;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::erased::Upgrade;
+use denobridge_framework::{Context, Outcome, PrivateData};
+use serde_json::Value as Json;
+
+use super::super::layout::OmittedProps;
+use super::super::messages;
+use super::{TypedResource, part};
+use crate::generic::{self, values};
+use crate::package::names::camel_case;
+use crate::package::schema::{OnMissing, Shape, from_script};
+
+impl TypedResource {
+    pub(super) async fn upgrade_state(&self, context: &Context, request: Upgrade) -> Result<Outcome, Diagnostics> {
+        let layout = &self.component.layout;
+        let attributes = with_script_names(Some(layout.rules.shape()), &request.state, true);
+        let object = self.convertible_values(&request.state, &attributes);
+        let stored = request.state.as_object().into_iter().flatten();
+        let lost: Vec<_> = stored.filter(|(name, value)| !value.is_null() && part(&object, name).is_null()).collect();
+        if request.version < self.schema.version {
+            // The current schema cannot tell whether a removed attribute was sensitive.
+            let secrets =
+                Value::tuple(lost.iter().map(|(_, value)| value_or_null(&with_script_names(None, value, true))));
+            let generic =
+                self.to_generic(context, &object, &OmittedProps::new()).with_attribute("write_only_props", secrets);
+            let context = self.component.script.context(context);
+            let response = generic::migrate_state(&context, &generic, &attributes, request.version).await;
+            let (migrated, diagnostics) = response.unwrap_or_else(|error| (None, error.into()));
+            let diagnostics = layout.diagnostics(diagnostics);
+            match migrated {
+                Some(migrated) => {
+                    return Ok(Outcome { state: Some(self.apply_migration(&object, &migrated)?), diagnostics });
+                }
+                None if diagnostics.has_errors() => return Err(diagnostics),
+                None => {}
+            }
+        }
+        let retyped = lost.iter().filter(|(name, _)| self.schema.block.attribute(name).is_some());
+        let diagnostics = retyped.map(|(name, _)| self.unconvertible_warning(name)).collect();
+        // The host may plan without a refresh. A failed read must not block a destroy.
+        let found = match lost.is_empty() {
+            true => None,
+            false => self.fetch(context, &object, &PrivateData::default()).await.ok().flatten(),
+        };
+        let found = found.iter().filter_map(Value::as_entries).flatten();
+        let missing: Vec<_> = found.filter(|(name, _)| part(&object, name).is_null()).collect();
+        let object = missing
+            .into_iter()
+            .fold(object, |object, (name, value)| object.with_attribute(Arc::clone(name), value.clone()));
+        Ok(Outcome { state: Some(object), diagnostics })
+    }
+
+    /// The stored values that still have an attribute and can be converted to its type.
+    fn convertible_values(&self, stored: &Json, attributes: &Json) -> Value {
+        let partial = self.component.layout.with_fields(&empty_block(&self.schema.block), &value_or_null(attributes));
+        self.schema.block.attributes.iter().filter(|attribute| !attribute.write_only).fold(
+            partial,
+            |object, attribute| match json::from_json(&stored[&*attribute.name], &attribute.implied_type()) {
+                Ok(value) => object.with_attribute(Arc::clone(&attribute.name), value),
+                Err(_) => object,
+            },
+        )
+    }
+
+    /// The object with the attributes that `migrateState` returned.
+    fn apply_migration(&self, object: &Value, attributes: &Json) -> Result<Value, Diagnostic> {
+        let (layout, mut mismatches) = (&self.component.layout, Vec::new());
+        let attributes = with_script_names(Some(layout.rules.shape()), attributes, false);
+        // Unchanged dynamic values keep their Terraform types.
+        let fields = values::reconcile(&layout.fields(object), &attributes)
+            .map_err(|error| Diagnostic::error("Failed to migrate the state", error.to_string()))?;
+        from_script(layout.rules.shape(), &fields, OnMissing::UseNull, &mut mismatches);
+        let note = "\n\nThe stored state is unchanged.";
+        messages::mismatch_error(&mismatches, &self.component.script.file, "migrateState", note)
+            .map_or_else(|| Ok(layout.with_fields(object, &fields)), Err)
+    }
+
+    fn unconvertible_warning(&self, name: &str) -> Diagnostic {
+        let detail = format!(
+            "The stored value of `{name}` does not match its type in {}, so it is read from the server again.\n\nhint: to \
+             convert stored values, raise `stateVersion` and add a `migrateState` method",
+            self.component.script.file
+        );
+        Diagnostic::warning("Attribute type changed", detail)
+    }
+}
+
+fn value_or_null(json: &Json) -> Value {
+    values::from_json(json).unwrap_or_else(|_| Value::null(Type::Dynamic))
+}
+
+/// Stored JSON as a script expects it. The old schema is gone, so only the fields of objects that the current schema knows
+/// are renamed; other objects could be maps. With `unwrap`, dynamic values lose the type that is stored beside them.
+fn with_script_names(shape: Option<&Shape>, stored: &Json, unwrap: bool) -> Json {
+    let has_type_field = match shape {
+        Some(Shape::Object(properties)) => properties.iter().any(|property| &*property.terraform == "type"),
+        shape => matches!(shape, Some(Shape::Map(_))),
+    };
+    let is_ambiguous = has_type_field && stored["type"].is_string();
+    if unwrap && !is_ambiguous && stored.is_object() && json::from_json(stored, &Type::Dynamic).is_ok() {
+        return stored["value"].clone();
+    }
+    match (shape, stored) {
+        (Some(Shape::Object(properties)), Json::Object(fields)) => {
+            // Properties come last: a prop called `id` takes precedence over the object's ID.
+            let mut renamed: Vec<_> = fields
+                .iter()
+                .filter(|(_, field)| !field.is_null())
+                .map(|(name, field)| {
+                    let by_attribute = properties.iter().find(|property| *property.terraform == **name);
+                    let property = by_attribute
+                        .or_else(|| properties.iter().find(|one| *one.script == **name || *one.pulumi == **name));
+                    let name = property.map_or_else(|| camel_case(name), |property| property.script.to_string());
+                    (
+                        by_attribute.is_some(),
+                        name,
+                        with_script_names(property.map(|property| &property.shape), field, unwrap),
+                    )
+                })
+                .collect();
+            renamed.sort_by_key(|(is_attribute, ..)| *is_attribute);
+            renamed.into_iter().map(|(_, name, field)| (name, field)).collect()
+        }
+        (Some(Shape::Map(element)), Json::Object(entries)) => {
+            entries.iter().map(|(key, item)| (key.clone(), with_script_names(Some(element), item, false))).collect()
+        }
+        (Some(Shape::List(element)), Json::Array(items)) => {
+            items.iter().map(|item| with_script_names(Some(element), item, false)).collect()
+        }
+        _ => stored.clone(),
+    }
+}

@@ -1,0 +1,73 @@
+//! Presents a package's script to the generic components.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::empty_block;
+use denobridge_core::schema::Schema;
+use denobridge_framework::Context;
+
+use crate::generic::Scripts;
+use crate::generic::sensitive_fields::SensitiveFields;
+use denobridge_deno::Permissions;
+
+/// A script of a package.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::package) struct Script {
+    /// Its path in the package.
+    pub file: String,
+    /// Its absolute path or URL.
+    pub location: String,
+    /// The Deno configuration that it is run with.
+    pub config_file: Option<String>,
+    /// The fields to redact from the trace log.
+    pub sensitive_fields: Arc<SensitiveFields>,
+}
+
+/// The provider data of a configured package.
+pub(in crate::package) struct PackageData {
+    pub scripts: Arc<Scripts>,
+    /// The effective permissions of each file.
+    pub permissions: BTreeMap<String, Permissions>,
+}
+
+impl Script {
+    /// Adapts a context for the generic component.
+    pub fn context(&self, context: &Context) -> Context {
+        let data = context.provider_data::<PackageData>();
+        context
+            .clone()
+            .with_extension(Arc::clone(&self.sensitive_fields))
+            .with_provider_data(data.map(|data| Arc::clone(&data.scripts) as _))
+    }
+
+    /// Builds the generic component's input from the script's run settings and `members`.
+    pub fn object<'m>(
+        &self,
+        context: &Context,
+        schema: &Schema,
+        members: impl IntoIterator<Item = (&'m str, Value)>,
+    ) -> Value {
+        let text = |text: Option<&String>| text.map_or_else(|| Value::null(Type::String), Value::string);
+        let data = context.provider_data::<PackageData>();
+        let permissions = data.and_then(|data| data.permissions.get(&self.file).cloned()).unwrap_or_default();
+        // The package supplies the location on every call, so it is never stored in the state.
+        let own = [
+            ("path", Value::string(&self.location)),
+            ("config_file", text(self.config_file.as_ref())),
+            ("permissions", permissions_value(&permissions)),
+        ];
+        let nothing = empty_block(&schema.block);
+        own.into_iter().chain(members).fold(nothing, |object, (name, value)| object.with_attribute(name, value))
+    }
+}
+
+fn permissions_value(permissions: &Permissions) -> Value {
+    let list = |entries: &[String]| Value::list(Type::String, entries.iter().map(Value::string));
+    Value::object([
+        ("all", Value::bool(permissions.all)),
+        ("allow", list(&permissions.allow)),
+        ("deny", list(&permissions.deny)),
+    ])
+}

@@ -1,0 +1,99 @@
+//! The TypeScript type of `context.config`, generated from `config` in `denobridge.json`.
+
+use std::path::Path;
+
+use denobridge_core::cty::{Type, json};
+use serde_json::Value as Json;
+
+use super::TypedError;
+use super::folder::{MANIFEST, Manifest};
+use super::schema::{Property, SchemaLocation, Shape, read_object};
+use denobridge_deno::library;
+
+const HEADER: &str = "// Generated from denobridge.json by `denobridge new sdk`. Do not edit.";
+
+/// The source of the library's config module; `None` for a package without settings.
+pub fn generate_module(manifest: &Manifest) -> Result<Option<String>, TypedError> {
+    let Some(schema) = &manifest.config else { return Ok(None) };
+    let properties = read_object(schema, &SchemaLocation::new(MANIFEST, "config"))?;
+    let (secret, plain): (Vec<_>, Vec<_>) = properties.into_iter().partition(|property| property.facts.sensitive);
+    let mut fields = render_fields(&plain);
+    if !secret.is_empty() {
+        let optional = if secret.iter().any(is_always_set) { "" } else { "?" };
+        fields += &format!("sensitive{optional}: {};\n", render_object(&secret));
+    }
+    Ok(Some(format!(
+        "{HEADER}\n// deno-fmt-ignore-file\n\n/** The provider's configuration. */\nexport type ProviderConfig = {};\n",
+        wrap_in_braces(&fields)
+    )))
+}
+
+/// A warning if the generated type in a package folder no longer matches the manifest.
+pub(super) fn check_outdated(folder: &Path) -> Option<String> {
+    let path = folder.join(library::FOLDER).join(library::CONFIG_MODULE);
+    let stored = std::fs::read_to_string(path).ok().filter(|text| text.starts_with(HEADER))?;
+    let current = generate_module(&Manifest::of_folder(folder).ok()?).ok()?.unwrap_or_default();
+    stored.lines().ne(current.lines()).then(|| {
+        format!(
+            "the type of `context.config` does not match `config` in {MANIFEST}\nhint: run `denobridge new sdk` in {}",
+            folder.display()
+        )
+    })
+}
+
+fn is_always_set(property: &Property) -> bool {
+    property.required || property.facts.default.as_ref().is_some_and(|default| !default.is_null())
+}
+
+fn render_object(properties: &[Property]) -> String {
+    wrap_in_braces(&render_fields(properties))
+}
+
+fn wrap_in_braces(fields: &str) -> String {
+    if fields.is_empty() {
+        return "Record<string, never>".to_owned();
+    }
+    format!("{{\n  {}\n}}", fields.trim_end().replace('\n', "\n  "))
+}
+
+fn render_fields(properties: &[Property]) -> String {
+    properties.iter().map(render_field).collect()
+}
+
+fn render_field(property: &Property) -> String {
+    let comment = property.facts.description.as_ref().map(|text| format!("/** {} */\n", text.replace("*/", "*\\/")));
+    let name = Json::from(&*property.script);
+    let optional = if is_always_set(property) { "" } else { "?" };
+    let literals = property.facts.allowed.iter().filter_map(|value| json::to_json(value, &value.ty()).ok());
+    let literals = render_union(literals.map(|literal| literal.to_string())).filter(|_| !property.shape.has_object());
+    let null = if property.is_null_if_absent() { " | null" } else { "" };
+    let ty = literals.unwrap_or_else(|| render_shape(&property.shape));
+    format!("{}{name}{optional}: {ty}{null};\n", comment.unwrap_or_default())
+}
+
+fn render_shape(of: &Shape) -> String {
+    match of {
+        Shape::Object(properties) => render_object(properties),
+        Shape::List(element) => format!("Array<{}>", render_shape(element)),
+        Shape::Map(element) => format!("Record<string, {}>", render_shape(element)),
+        Shape::Dynamic { union_of, .. } => {
+            render_union(union_of.iter().map(render_type)).unwrap_or_else(|| "unknown".into())
+        }
+        primitive => render_type(&primitive.ty()),
+    }
+}
+
+fn render_type(ty: &Type) -> String {
+    match ty {
+        Type::String => "string".into(),
+        Type::Number => "number".into(),
+        Type::Bool => "boolean".into(),
+        Type::List(element) => format!("Array<{}>", render_type(element)),
+        Type::Map(element) => format!("Record<string, {}>", render_type(element)),
+        _ => "unknown".into(),
+    }
+}
+
+fn render_union(members: impl Iterator<Item = String>) -> Option<String> {
+    members.reduce(|union, member| format!("{union} | {member}"))
+}

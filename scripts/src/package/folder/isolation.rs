@@ -1,0 +1,175 @@
+//! Removes the scripts that make a package invalid: those with an invalid schema or a conflicting name.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use denobridge_core::Call;
+use denobridge_sdk_gen::generate;
+use serde::{Deserialize, Serialize};
+
+use super::{Manifest, SkippedFiles};
+use crate::generic::{Runtime, ScriptedOptions};
+use crate::package::sdk::package_options;
+use crate::package::{PackageScript, ScriptPackage, component_names, provider};
+use denobridge_core::provider::schema_of;
+
+/// The tool that uses the package. Pulumi has additional rules for names.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Host {
+    Terraform,
+    Pulumi,
+}
+
+/// The Pulumi names of the components that each script defines, by file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct Inventory(BTreeMap<String, BTreeSet<String>>);
+
+impl Inventory {
+    pub fn from_package(package: &ScriptPackage) -> Self {
+        Self(package.scripts.iter().map(|script| (script.file.clone(), names(package, script))).collect())
+    }
+
+    /// An inventory that lists some of the files and no names.
+    pub fn partial(files: impl Iterator<Item = String>) -> Self {
+        Self(files.map(|file| (file, BTreeSet::new())).collect())
+    }
+
+    fn is_partial(&self) -> bool {
+        self.0.values().all(BTreeSet::is_empty)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn contains(&self, file: &str) -> bool {
+        self.0.contains_key(file)
+    }
+
+    /// Whether the file was certainly not a script of the package.
+    pub fn excludes(&self, file: &str) -> bool {
+        !self.is_partial() && !self.contains(file)
+    }
+
+    /// The file that defined a component.
+    pub fn defining_file(&self, name: &str) -> Option<&String> {
+        self.0.iter().find(|(_, names)| names.contains(name)).map(|(file, _)| file)
+    }
+}
+
+fn names(package: &ScriptPackage, script: &PackageScript) -> BTreeSet<String> {
+    component_names(&package.with_scripts([script])).unwrap_or_default().into_values().collect()
+}
+
+/// Moves invalid scripts from `package` to `skipped`.
+///
+/// In a conflict, the script that defined the name in `known` wins. If neither did, both are skipped: guessing could run
+/// the wrong code against existing objects.
+pub(super) async fn isolate(
+    call: &Call,
+    package: &mut ScriptPackage,
+    known: &Inventory,
+    host: Host,
+    skipped: &mut SkippedFiles,
+) {
+    let scripts = std::mem::take(&mut package.scripts);
+    let validator = Validator { call, package, host };
+    let (mut established, mut new) = (Vec::new(), Vec::new());
+    for script in &scripts {
+        match names(package, script).iter().find_map(|name| known.defining_file(name)) {
+            Some(owner) if *owner == script.file => established.push(script),
+            None if known.is_partial() && known.contains(&script.file) => established.push(script),
+            owner => new.push((script, owner)),
+        }
+    }
+    let accepted = validator.extend(Vec::new(), established, skipped).await;
+    let mut candidates = Vec::new();
+    for (script, owner) in new {
+        match owner.filter(|owner| skipped.contains_key(*owner)) {
+            Some(owner) => {
+                skipped.insert(script.file.clone(), format!("{}: {owner} already uses this name", script.file));
+            }
+            None => candidates.push(script),
+        }
+    }
+    validator.extend(accepted, candidates, skipped).await;
+    package.scripts = scripts.into_iter().filter(|script| !skipped.contains_key(&script.file)).collect();
+}
+
+struct Validator<'a> {
+    call: &'a Call,
+    package: &'a ScriptPackage,
+    host: Host,
+}
+
+impl Validator<'_> {
+    /// Adds the candidates that are valid and conflict with no other script.
+    async fn extend<'s>(
+        &self,
+        mut accepted: Vec<&'s PackageScript>,
+        candidates: Vec<&'s PackageScript>,
+        skipped: &mut SkippedFiles,
+    ) -> Vec<&'s PackageScript> {
+        if candidates.is_empty() || self.validate(&accepted, &candidates).await.is_ok() {
+            return [accepted, candidates].concat();
+        }
+        let mut valid = Vec::new();
+        for script in candidates {
+            match self.validate(&accepted, &[script]).await {
+                Ok(()) => valid.push(script),
+                Err(reason) => skipped.extend([(script.file.clone(), reason)]),
+            }
+        }
+        if self.validate(&valid, &[]).await.is_err() {
+            for (index, first) in valid.iter().enumerate() {
+                for second in valid.iter().skip(index + 1) {
+                    if let Err(reason) = self.validate(&[first], &[second]).await {
+                        skipped.extend([(first.file.clone(), reason.clone()), (second.file.clone(), reason)]);
+                    }
+                }
+            }
+        }
+        accepted.extend(valid.into_iter().filter(|script| !skipped.contains_key(&script.file)));
+        accepted
+    }
+
+    async fn validate(&self, scripts: &[&PackageScript], added: &[&PackageScript]) -> Result<(), String> {
+        let package = self.package.with_scripts([scripts, added].concat());
+        let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
+        let provider = provider(&package, options).map_err(|error| error.to_string())?;
+        if self.host == Host::Pulumi {
+            let schema = schema_of(self.call, &*provider).await?;
+            let options = package_options(&package, &Manifest::default()).map_err(|error| error.to_string())?;
+            generate(&schema, &options).map_err(|error| error.to_string())?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn package(files: &[&str]) -> ScriptPackage {
+        let script =
+            |file| json!({ "file": file, "location": file, "asks": [], "description": { "kind": "resource" } });
+        let scripts: Vec<_> = files.iter().map(script).collect();
+        serde_json::from_value(json!({ "name": "infra", "version": "1.0.0", "scripts": scripts })).unwrap()
+    }
+
+    #[tokio::test]
+    async fn name_conflict_keeps_only_known_owner() {
+        for (known, remaining) in [
+            (Inventory::from_package(&package(&["user.ts"])), &["user.ts", "zone.ts"][..]),
+            (Inventory::partial(["user.ts".to_owned()].into_iter()), &["user.ts", "zone.ts"]),
+            (Inventory::default(), &["zone.ts"]),
+        ] {
+            let mut actual = package(&["old/user.ts", "user.ts", "zone.ts"]);
+            isolate(&Call::new(), &mut actual, &known, Host::Pulumi, &mut SkippedFiles::new()).await;
+            assert_eq!(actual, package(remaining), "{known:?}");
+        }
+    }
+}

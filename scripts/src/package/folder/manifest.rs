@@ -1,0 +1,235 @@
+//! Parses `denobridge.json`: a package's metadata and requested permissions.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use denobridge_process::user_file;
+use semver::Version;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::FolderError;
+use crate::generic::permission::check_permission;
+
+/// The manifest's file name.
+pub const MANIFEST: &str = "denobridge.json";
+
+/// The `permissions` key that applies to every script.
+const EVERY_SCRIPT: &str = "*";
+
+/// The contents of `denobridge.json`. All fields are optional.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Manifest {
+    /// The manifest's JSON Schema, for editors. denobridge ignores it.
+    #[serde(rename = "$schema", default, skip_serializing_if = "Option::is_none")]
+    pub schema: Option<String>,
+    /// The package name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// A semantic version without a `v` prefix.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// A description in Markdown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
+    /// The home page URL.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub homepage: Option<String>,
+    /// The licence, as an SPDX expression.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub license: Option<String>,
+    /// The source repository URL.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repository: Option<String>,
+    /// The publisher's name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub publisher: Option<String>,
+    /// The paths or glob patterns of the scripts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scripts: Option<Vec<String>>,
+    /// JSON Schema of the provider settings that scripts receive.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config: Option<Json>,
+    /// The requested permissions by file, or `*` for all files. Entries are Deno flags without `--allow-`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub permissions: BTreeMap<String, Vec<String>>,
+}
+
+impl Manifest {
+    /// Reads the manifest in `folder`. A missing file yields the default manifest.
+    ///
+    /// # Errors
+    /// The file is unreadable or invalid.
+    pub fn of_folder(folder: &Path) -> Result<Self, FolderError> {
+        let file = folder.join(MANIFEST);
+        match user_file::read_text(&file) {
+            Ok(text) => Self::parse(&file.display().to_string(), &text),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Self::default()),
+            Err(error) => Err(FolderError::Unreadable { path: file, reason: error.to_string() }),
+        }
+    }
+
+    /// Parses a manifest. `place` is its path or URL, for messages.
+    ///
+    /// # Errors
+    /// The text is not a valid manifest.
+    pub fn parse(place: &str, text: &str) -> Result<Self, FolderError> {
+        let wrong = |member: String, problem: String| FolderError::Manifest {
+            place: place.to_owned(),
+            // These are serde's paths for the root and for an unknown location.
+            member: Some(member).filter(|member| !["", ".", "?"].contains(&member.as_str())),
+            problem,
+        };
+        let text = &user_file::standard_json(text.trim_start_matches('\u{feff}'));
+        // serde would also accept an array for a struct.
+        if !text.trim_start().starts_with('{') {
+            return Err(wrong(String::new(), "must be a JSON object".to_owned()));
+        }
+        let mut reader = serde_json::Deserializer::from_str(text);
+        let manifest: Self = serde_path_to_error::deserialize(&mut reader)
+            .map_err(|error| wrong(error.path().to_string(), error.inner().to_string()))?;
+        reader.end().map_err(|error| wrong(String::new(), error.to_string()))?;
+        manifest.check().map_err(|(member, problem)| wrong(member, problem))?;
+        Ok(manifest)
+    }
+
+    /// Validates field values. An error holds the field and the message.
+    fn check(&self) -> Result<(), (String, String)> {
+        if let Some(name) = &self.name {
+            check_name(name).map_err(|problem| ("name".to_owned(), problem))?;
+        }
+        if let Some(version) = &self.version
+            && let Err(error) = Version::parse(version)
+        {
+            let problem = format!(
+                "invalid version {version:?}: {error}\n\
+             hint: use a semantic version without a `v` prefix, such as 1.2.0"
+            );
+            return Err(("version".to_owned(), problem));
+        }
+        if self.config.as_ref().is_some_and(|config| !config.is_object()) {
+            return Err(("config".to_owned(), "must be the JSON Schema of an object".to_owned()));
+        }
+        if self.scripts.as_ref().is_some_and(Vec::is_empty) {
+            return Err((
+                "scripts".to_owned(),
+                "must not be empty\nhint: omit `scripts` to include all scripts in the directory".to_owned(),
+            ));
+        }
+        for (file, asked) in &self.permissions {
+            for entry in asked {
+                check_permission(entry).map_err(|problem| (format!("permissions.{file}"), problem))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The permissions that the package requests for `file`.
+    #[must_use]
+    pub fn asks(&self, file: &str) -> Vec<String> {
+        let mut asks: Vec<String> = Vec::new();
+        let lists = [EVERY_SCRIPT, file].into_iter().filter_map(|key| self.permissions.get(key));
+        for entry in lists.flatten() {
+            if !asks.contains(entry) {
+                asks.push(entry.clone());
+            }
+        }
+        asks
+    }
+
+    /// The files that `permissions` lists explicitly.
+    pub(super) fn files_with_permissions(&self) -> impl Iterator<Item = &String> {
+        self.permissions.keys().filter(|file| *file != EVERY_SCRIPT)
+    }
+}
+
+/// Validates a package name.
+///
+/// The name becomes part of Terraform types, Pulumi tokens and file names.
+///
+/// # Errors
+/// The name is invalid.
+pub fn check_name(name: &str) -> Result<(), String> {
+    let starts_well = name.starts_with(|letter: char| letter.is_ascii_lowercase());
+    let letters = name.chars().all(|letter| letter.is_ascii_lowercase() || letter.is_ascii_digit() || letter == '-');
+    let dashes = !name.contains("--") && !name.ends_with('-');
+    if starts_well && letters && dashes {
+        return Ok(());
+    }
+    Err(format!(
+        "invalid package name {name:?}: must start with a letter and contain only lowercase letters, digits and \
+         single hyphens"
+    ))
+}
+
+/// Derives a default package name from a directory or file name.
+#[must_use]
+pub fn name_of(stem: &str) -> String {
+    let lower = stem.to_lowercase();
+    let words = lower.split(|letter: char| !(letter.is_ascii_lowercase() || letter.is_ascii_digit()));
+    let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
+    words.join("-")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse_error(text: &str) -> String {
+        Manifest::parse("infra/denobridge.json", text).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn errors_include_file_field_and_position() {
+        let told = [
+            ("{", "infra/denobridge.json: EOF while parsing an object"),
+            ("[]", "infra/denobridge.json: must be a JSON object"),
+            ("// Ours.\n{\n  name }", "line 3 column 3"),
+            ("{} {}", "trailing characters"),
+            ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),
+            (r#"{"version": 1}"#, "`version`: invalid type"),
+            (r#"{"name": "Infra"}"#, "`name`: invalid package name \"Infra\""),
+            (r#"{"version": "v1.0.0"}"#, "`version`: invalid version \"v1.0.0\""),
+            (r#"{"scripts": ["a.ts", 7]}"#, "`scripts[1]`: invalid type"),
+            (r#"{"scripts": []}"#, "`scripts`: must not be empty"),
+            (r#"{"config": true}"#, "`config`: must be the JSON Schema of an object"),
+            (r#"{"permissions": {"a.ts": ["--allow-read=/srv"]}}"#, "`permissions.a.ts`: unknown permission"),
+            (r#"{"permissions": {"*": ["--allow-read=/srv"]}}"#, "did you mean \"read\""),
+            (r#"{"permissions": {"*": ["reed"]}}"#, "unknown permission \"reed\"; expected one of: all, read"),
+            (r#"{"permissions": {"*": ["read="]}}"#, "\"read=\" has no value after `=`"),
+        ];
+        for (text, expected) in told {
+            assert!(parse_error(text).contains(expected), "{text}: {}", parse_error(text));
+        }
+        assert!(parse_error("{\n  \"nmae\": \"infra\"\n}").contains("line 2 column"));
+    }
+
+    #[test]
+    fn merges_shared_and_per_script_permissions() {
+        let text = r#"{"permissions": {"*": ["env=HOME"], "bucket.ts": ["read=/srv", "env=HOME"]}}"#;
+        let manifest = Manifest::parse("x", text).unwrap();
+        assert_eq!(manifest.asks("bucket.ts"), ["env=HOME", "read=/srv"]);
+        assert_eq!(manifest.asks("other.ts"), ["env=HOME"]);
+    }
+
+    #[test]
+    fn accepts_bom_comments_and_trailing_commas() {
+        let folder = tempfile::tempdir().unwrap();
+        let text = "\u{feff}// Ours.\r\n{ \"name\": \"shop\", /* More to come. */ }";
+        for bytes in [text.as_bytes().to_vec(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
+            std::fs::write(folder.path().join(MANIFEST), bytes).unwrap();
+            assert_eq!(Manifest::of_folder(folder.path()).unwrap().name.as_deref(), Some("shop"));
+        }
+    }
+
+    #[test]
+    fn derives_name_from_folder() {
+        for (stem, name) in [("infra", "infra"), ("My_Infra 2", "my-infra-2"), ("ä", ""), (".x.", "x")] {
+            assert_eq!(name_of(stem), name);
+        }
+        for (name, fits) in [("infra", true), ("my-infra2", true), ("", false), ("2x", false), ("a--b", false)] {
+            assert_eq!(check_name(name).is_ok(), fits, "{name}");
+        }
+    }
+}

@@ -1,0 +1,215 @@
+//! Hints for errors in a package's scripts. Consumers do not configure script paths or permissions: they grant what the
+//! package requests, or contact its author.
+
+use denobridge_core::schema::Attribute;
+use denobridge_core::{Diagnostic, hcl};
+use denobridge_process::shell;
+
+use super::definition::PackageScript;
+use super::permissions::{Grant, includes, overlooked_requests};
+use super::{ScriptPackage, fallback};
+use crate::generic::{HintProvider, provider_schema};
+use denobridge_deno::{ScriptError, ScriptErrorKind};
+
+/// Builds the hints for one package.
+#[derive(Clone, Debug)]
+pub(super) struct PackageHints {
+    package: String,
+    /// The provider's name in Terraform.
+    provider: String,
+    /// Location, file and requests of each script.
+    scripts: Vec<(String, String, Vec<String>)>,
+    grant: Grant,
+    deny: Vec<String>,
+    /// The requests for variables that supply settings. They are only needed if a setting is omitted.
+    optional: Vec<String>,
+    /// Whether the hints are for functions, which never have permissions.
+    of_functions: bool,
+}
+
+impl PackageHints {
+    pub fn new(package: &ScriptPackage, provider: &str, grant: Grant) -> Self {
+        let script = |script: &PackageScript| (script.location.clone(), script.file.clone(), script.asks.clone());
+        Self {
+            package: package.name.clone(),
+            provider: provider.to_owned(),
+            scripts: package.scripts.iter().map(script).collect(),
+            grant,
+            deny: Vec::new(),
+            optional: fallback::required_permissions(package.config.as_ref()),
+            of_functions: false,
+        }
+    }
+
+    /// Adds the consumer's denials.
+    pub fn with_denials(self, deny: Vec<String>) -> Self {
+        Self { deny, ..self }
+    }
+
+    /// Switches to the hints for functions.
+    pub fn for_functions(self) -> Self {
+        Self { of_functions: true, ..self }
+    }
+
+    /// Warns about overlooked requests. A narrower grant or a denial is deliberate, and causes no warning.
+    pub fn missing_grants_warning(&self) -> Option<Diagnostic> {
+        let ignored = [self.deny.as_slice(), &self.optional].concat();
+        let refused: Vec<(&str, Vec<String>)> = self
+            .scripts
+            .iter()
+            .map(|(_, file, asks)| (file.as_str(), overlooked_requests(asks, &self.grant, &ignored)))
+            .filter(|(_, refused)| !refused.is_empty())
+            .collect();
+        if refused.is_empty() {
+            return None;
+        }
+        let list: String = refused.iter().map(|(file, flags)| format!("\n  - {file}: {}", flags.join(", "))).collect();
+        let missing: Vec<String> = refused.into_iter().flat_map(|(_, flags)| flags).collect();
+        let detail = format!(
+            "Package {} requests permissions that the provider configuration does not grant:{list}\n\n{}",
+            self.package,
+            self.grant_hint(&missing)
+        );
+        Some(Diagnostic::warning("Requested permissions not granted", detail))
+    }
+
+    /// A hint with the configuration that adds the missing grants.
+    fn grant_hint(&self, missing: &[String]) -> String {
+        let mut allow = self.grant.allow.clone();
+        for flag in missing {
+            if !allow.contains(flag) {
+                allow.push(flag.clone());
+            }
+        }
+        let list = allow.iter().map(|flag| hcl::quote(flag)).collect::<Vec<_>>().join(", ");
+        let json = shell::quote(&serde_json::json!({ "allow": allow }).to_string());
+        let (provider, package) = (&self.provider, &self.package);
+        format!(
+            "hint: grant the permissions in the provider configuration:\n  Terraform, in provider \"{provider}\": \
+             permissions = {{ allow = [{list}] }}\n  Pulumi: pulumi config set {package}:permissions {json}"
+        )
+    }
+
+    fn denial_hint(&self, script: &str, entry: &str) -> Option<String> {
+        let (_, file, asks) = self.scripts.iter().find(|(location, ..)| location == script)?;
+        if self.of_functions {
+            return Some(
+                "Functions run before the provider is configured and have no permissions.\n\n\
+                 hint: use a data source to read external data"
+                    .to_owned(),
+            );
+        }
+        if includes(&self.deny, entry) {
+            return Some(format!(
+                "hint: {entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching entry to allow it"
+            ));
+        }
+        if includes(asks, entry) {
+            let asked = format!("Package {} requests this permission for {file}, but it is not granted.", self.package);
+            return Some(format!("{asked}\n\n{}", self.grant_hint(&[entry.to_owned()])));
+        }
+        Some(format!(
+            "Package {} does not request this permission, so it cannot be granted.\n\n\
+             hint: ask the package author to add {entry:?} to the `permissions` of {file} in denobridge.json",
+            self.package
+        ))
+    }
+}
+
+impl HintProvider for PackageHints {
+    fn hint(&self, error: &ScriptError) -> Option<String> {
+        match &error.kind {
+            ScriptErrorKind::PermissionDenied { denied, .. } => self.denial_hint(&error.script, &denied.allow_entry()),
+            ScriptErrorKind::Missing { .. } => Some(format!(
+                "The installation of package {} is incomplete.\n\n\
+                 hint: reinstall the package or restore its directory",
+                self.package
+            )),
+            _ => error.advice().map(|advice| format!("hint: {}", with_package_settings(&advice))),
+        }
+    }
+}
+
+/// Rewrites the names of the generic provider's settings in a message. A package has them under `deno`.
+pub(super) fn with_package_settings(message: &str) -> String {
+    let message = message.replace("`config` and `sensitive_config`", "settings").replace("on the resource or in", "in");
+    provider_schema().block.attributes.iter().fold(message, |message, Attribute { name, .. }| {
+        message
+            .replace(&format!("`{name}`"), &format!("`deno.{name}`"))
+            .replace(&format!("`{name}."), &format!("`deno.{name}."))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn package_hints(allow: &[&str]) -> PackageHints {
+        let scripts = vec![
+            ("/p/bucket.ts".to_owned(), "bucket.ts".to_owned(), vec!["read=/srv".to_owned(), "write=/srv".to_owned()]),
+            ("/p/zone.ts".to_owned(), "zone.ts".to_owned(), vec![]),
+        ];
+        let allow = allow.iter().map(|flag| (*flag).to_owned()).collect();
+        PackageHints {
+            package: "my-infra".to_owned(),
+            provider: "my_infra".to_owned(),
+            scripts,
+            grant: Grant { all: false, allow },
+            deny: Vec::new(),
+            optional: Vec::new(),
+            of_functions: false,
+        }
+    }
+
+    #[test]
+    fn uses_package_setting_names() {
+        let kind = ScriptErrorKind::Cancelled { grace: std::time::Duration::from_secs(1) };
+        let hint = package_hints(&[]).hint(&ScriptError { script: String::new(), method: None, kind }).unwrap();
+        assert_eq!(
+            hint,
+            "hint: If the script needs more time to stop, increase `stop_timeout` in the provider's `deno.limits`."
+        );
+        assert_eq!(
+            with_package_settings("`remote.url`, `deno_version`, `deno serve`"),
+            "`deno.remote.url`, `deno.deno_version`, `deno serve`"
+        );
+    }
+
+    #[test]
+    fn missing_grant_warning_includes_fix() {
+        let warning = package_hints(&["read"]).missing_grants_warning().unwrap();
+        insta::assert_snapshot!(warning.detail, @r#"
+        Package my-infra requests permissions that the provider configuration does not grant:
+          - bucket.ts: write=/srv
+
+        hint: grant the permissions in the provider configuration:
+          Terraform, in provider "my_infra": permissions = { allow = ["read", "write=/srv"] }
+          Pulumi: pulumi config set my-infra:permissions '{"allow":["read","write=/srv"]}'
+        "#);
+        assert_eq!(package_hints(&["read", "write"]).missing_grants_warning(), None);
+    }
+
+    #[test]
+    fn narrow_grants_and_denials_cause_no_warning() {
+        assert_eq!(package_hints(&["read=/srv/a", "write=/srv/a,/srv/b"]).missing_grants_warning(), None);
+        let read_only = package_hints(&["read"]).with_denials(vec!["write".to_owned()]);
+        assert_eq!(read_only.missing_grants_warning(), None);
+        assert!(read_only.denial_hint("/p/bucket.ts", "write=/srv/a").unwrap().contains("`permissions.deny`"));
+    }
+
+    #[test]
+    fn denial_hint_depends_on_request() {
+        let asked = package_hints(&[]).denial_hint("/p/bucket.ts", "write=/srv/a").unwrap();
+        assert!(
+            asked.starts_with(
+                "Package my-infra requests this permission for bucket.ts, but it is not granted.\n\nhint: grant"
+            ),
+            "{asked}"
+        );
+        assert!(asked.contains(r#"{ allow = ["write=/srv/a"] }"#), "{asked}");
+        let not_asked = package_hints(&[]).denial_hint("/p/zone.ts", "env=HOME").unwrap();
+        assert!(not_asked.contains(r#"to add "env=HOME" to the `permissions` of zone.ts"#), "{not_asked}");
+        let function = package_hints(&[]).for_functions().denial_hint("/p/zone.ts", "env=HOME").unwrap();
+        assert!(function.contains("have no permissions"), "{function}");
+    }
+}

@@ -1,0 +1,59 @@
+//! Typed packages: turns a directory of scripts with schemas into one provider, with an attribute for every prop.
+//!
+//! ```text
+//! folder ─► collect ─► Description of each script ─► component ─► provider ─► either tool
+//! ```
+//!
+//! A typed component converts its attributes for the matching generic component ([`crate::generic`]), which implements
+//! the lifecycle, and converts the result back.
+
+mod bundled_deno;
+mod collect;
+mod component;
+#[doc(hidden)]
+pub mod config_type;
+mod configuration;
+mod definition;
+mod description;
+mod error;
+mod fallback;
+pub mod folder;
+mod hints;
+pub mod location;
+mod names;
+mod permissions;
+mod provider;
+#[doc(hidden)]
+pub mod remote;
+mod rules;
+mod schema;
+#[doc(hidden)]
+pub mod sdk;
+mod setting_hosts;
+#[cfg(test)]
+mod tests;
+#[doc(hidden)]
+pub mod unavailable;
+mod validation;
+
+pub use collect::{CollectError, CollectedScript, Collector, CollectorOptions, LIMIT_VARIABLE, Outcome};
+pub use definition::{PackageScript, ScriptPackage};
+pub use description::{Deprecation, Description, FunctionDescription, Kind, ParameterDescription};
+pub use error::{SchemaErrorKind, TypedError};
+pub use location::{ScriptsRequest, is_url};
+pub use provider::{component_names, provider, type_prefix};
+#[doc(hidden)]
+pub use rules::{equal_under, schema_warnings};
+
+// Released names.
+#[doc(hidden)]
+pub use self::{CollectedScript as Collected, SchemaErrorKind as SchemaFault, ScriptsRequest as WantedScripts};
+
+/// The deprecation message, which may be empty, or `None` if the item is not deprecated.
+fn deprecation_message(given: Option<&Deprecation>) -> Option<String> {
+    match given? {
+        Deprecation::Flag(false) => None,
+        Deprecation::Flag(true) => Some(String::new()),
+        Deprecation::Sentence(text) => Some(text.clone()),
+    }
+}

@@ -1,0 +1,114 @@
+//! Computes effective permissions: those that a package requests and its consumer grants.
+//!
+//! Both sides write Deno's flags without `--allow-`: `env` is for all variables, `env=HOME,PATH` for two.
+
+use std::path::Path;
+
+use denobridge_deno::permission::Rule;
+
+/// The permissions that the provider configuration grants.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Grant {
+    /// Grants every request.
+    pub all: bool,
+    /// Grants the matching requests.
+    pub allow: Vec<String>,
+}
+
+/// The intersection of the requests and the grant.
+pub(super) fn effective_permissions(requests: &[String], grant: &Grant) -> Vec<String> {
+    let allowed = parse_rules(&grant.allow);
+    let mut granted = Vec::new();
+    for request in parse_rules(requests) {
+        if grant.all || allowed.iter().any(|rule| covers(rule, &request)) {
+            granted.push(request.to_string());
+        } else {
+            granted.extend(allowed.iter().filter(|rule| covers(&request, rule)).map(Rule::to_string));
+        }
+    }
+    granted
+}
+
+/// The requests that the consumer seems to have overlooked: they are not denied, and nothing of their kind is granted.
+pub(super) fn overlooked_requests(requests: &[String], grant: &Grant, deny: &[String]) -> Vec<String> {
+    let allowed = parse_rules(&grant.allow);
+    let is_considered = |request: &Rule| {
+        grant.all || allowed.iter().any(|rule| rule.kind == request.kind || rule.is_all() || request.is_all())
+    };
+    let requests = parse_rules(requests).into_iter().filter(|request| !is_considered(request));
+    requests.map(|request| request.to_string()).filter(|request| !includes(deny, request)).collect()
+}
+
+/// Whether `entries` match everything that `entry` matches.
+pub(super) fn includes(entries: &[String], entry: &str) -> bool {
+    let entries = parse_rules(entries);
+    parse_rules(&[entry.to_owned()]).iter().all(|wanted| entries.iter().any(|rule| covers(rule, wanted)))
+}
+
+/// Parses entries, ignoring blanks and duplicates.
+fn parse_rules(entries: &[String]) -> Vec<Rule> {
+    let entries: Vec<_> = entries.iter().map(|entry| entry.trim().to_owned()).collect();
+    let mut rules = Vec::new();
+    for rule in Rule::parse(&entries) {
+        if !rule.kind.is_empty() && rule.target.as_deref() != Some("") && !rules.contains(&rule) {
+            rules.push(rule);
+        }
+    }
+    rules
+}
+
+/// A package's scripts run in the provider's working directory.
+fn covers(rule: &Rule, other: &Rule) -> bool {
+    rule.covers(other, Path::new("."))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn list(text: &str) -> Vec<String> {
+        text.split_ascii_whitespace().map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn intersects_requests_and_grants() {
+        // Requested, allowed, in force.
+        let cases = [
+            ("read=/srv write=/srv", "", ""),
+            ("read=/srv write=/srv", "read=/srv", "read=/srv"),
+            ("env=HOME env=PATH", "env", "env=HOME env=PATH"),
+            ("env=HOME,PATH", "env=PATH", "env=PATH"),
+            ("env=AWS_KEY", "env=AWS_*", "env=AWS_KEY"),
+            ("env=AWS_*", "env=AWS_KEY", "env=AWS_KEY"),
+            ("read", "read=/srv read=/tmp", "read=/srv read=/tmp"),
+            ("read=/srv/data", "read=/srv", "read=/srv/data"),
+            ("read=/srv", "read=/srv/data", "read=/srv/data"),
+            ("read=/srvother", "read=/srv", ""),
+            ("read=/srv/../etc", "read=/srv", ""),
+            ("read=srv/data", "read=./srv", "read=srv/data"),
+            ("read=srv", "read=/", "read=srv"),
+            ("read=../data", "read=../data/a", "read=../data/a"),
+            ("net=*.example.com", "net=a.example.com,badexample.com", "net=a.example.com"),
+            ("net=example.com:443", "net=example.com", "net=example.com:443"),
+            ("net=example.com", "net=example.com:443", "net=example.com:443"),
+            ("net=example.com.evil", "net=example.com", ""),
+            ("run=git", "run=gi", ""),
+            ("all", "read", "read"),
+            ("all", "all", "all"),
+            ("run=git ffi", "all", "run=git ffi"),
+            ("", "read write", ""),
+            ("read=/srv", "write=/srv net", ""),
+        ];
+        for (asks, allow, expected) in cases {
+            let found = effective_permissions(&list(asks), &Grant { all: false, allow: list(allow) });
+            assert_eq!(found, list(expected), "asks for {asks}, granted {allow}");
+        }
+    }
+
+    #[test]
+    fn all_grants_only_requested_permissions() {
+        let found = effective_permissions(&list("read=/srv env"), &Grant { all: true, allow: list("net") });
+        assert_eq!(found, list("read=/srv env"));
+        assert_eq!(effective_permissions(&[], &Grant { all: true, allow: vec![] }), list(""));
+    }
+}

@@ -1,0 +1,223 @@
+//! The provider of a package of scripts.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use denobridge_core::Provider;
+use denobridge_core::schema::{Block, Schema};
+use denobridge_framework::ProviderBuilder;
+use denobridge_sdk_gen::{ComponentKind, native};
+
+use super::bundled_deno::BundledDeno;
+use super::component::{
+    Component, ComponentName, ComponentSchemas, FunctionScripts, Layout, Script, TypedAction, TypedDataSource,
+    TypedEphemeral, TypedFunction, TypedList, TypedResource, build_checker, kind_name,
+};
+use super::configuration::Configuration;
+use super::definition::PackageScript;
+use super::hints::PackageHints;
+use super::names::snake_case;
+use super::permissions::Grant;
+use super::schema::{SchemaLocation, markdown, without_computed};
+use super::{Kind, ScriptPackage, TypedError, deprecation_message};
+use crate::generic::sensitive_fields::SensitiveFields;
+use crate::generic::{ScriptFunction, ScriptedOptions};
+
+/// Builds a package's provider, with one component for each script.
+///
+/// # Errors
+/// A schema cannot be converted for Terraform, or two scripts define the same component.
+pub fn provider(package: &ScriptPackage, options: ScriptedOptions) -> Result<Arc<dyn Provider>, TypedError> {
+    let prefix = type_prefix(package)?;
+    let configuration = Arc::new(Configuration::read(package, &prefix)?);
+    let ScriptedOptions { runtime, deno } = options;
+    let deno = deno.or_else(|| BundledDeno::from_package(package)?.select(None));
+    let adviser = PackageHints::new(package, &prefix, Grant::default()).for_functions();
+    let functions = Arc::new(ScriptFunction::new(runtime.clone(), deno).with_hints(Arc::new(adviser)));
+    let validated = Arc::clone(&configuration);
+    let builder = ProviderBuilder::new(&prefix)
+        .config_schema(configuration.schema())
+        .validate(move |config| validated.validate(config))
+        .configure(move |context| {
+            let (configuration, runtime) = (Arc::clone(&configuration), runtime.clone());
+            async move { configuration.configure(&runtime, &context) }
+        });
+    let mut parts = PartialProvider { package, prefix: &prefix, functions, names: NameRegistry::default(), builder };
+    for script in &package.scripts {
+        parts = parts.with_script(script)?;
+    }
+    Ok(Arc::new(parts.builder.build()?))
+}
+
+/// The package's Terraform type prefix: its name with hyphens replaced by underscores.
+///
+/// # Errors
+/// The package name is invalid.
+pub fn type_prefix(package: &ScriptPackage) -> Result<String, TypedError> {
+    let name = &package.name;
+    let prefix = snake_case(name).filter(|_| super::folder::check_name(name).is_ok());
+    prefix.ok_or_else(|| TypedError::PackageName { name: name.clone() })
+}
+
+/// The Pulumi names of a package's components, by kind and Terraform name, for
+/// [`denobridge_sdk_gen::PackageOptions::component_names`].
+///
+/// # Errors
+/// A name is invalid in Terraform or Pulumi.
+pub fn component_names(package: &ScriptPackage) -> Result<BTreeMap<(ComponentKind, String), String>, TypedError> {
+    let prefix = type_prefix(package)?;
+    let mut names = BTreeMap::new();
+    for script in &package.scripts {
+        if script.description.kind == Kind::Function {
+            let functions = script.description.functions.keys();
+            let kind = ComponentKind::Function;
+            names.extend(
+                functions.filter_map(|name| Some(((kind, snake_case(name)?), native::free_name(kind, name.clone())))),
+            );
+            continue;
+        }
+        let name = ComponentName::new(&script.file, &script.description, &prefix)?;
+        if script.description.list.is_some() {
+            let list = name.list();
+            names.insert((list.kind, list.terraform), list.pulumi);
+        }
+        names.insert((name.kind, name.terraform), name.pulumi);
+    }
+    Ok(names)
+}
+
+/// The file that defines each name.
+#[derive(Default)]
+struct NameRegistry<'p>(BTreeMap<(ComponentKind, String), &'p str>);
+
+impl<'p> NameRegistry<'p> {
+    fn register(&mut self, kind: ComponentKind, name: &str, file: &'p str) -> Result<(), TypedError> {
+        match self.0.insert((kind, name.to_owned()), file) {
+            None => Ok(()),
+            Some(first) => Err(TypedError::SameName {
+                first: first.to_owned(),
+                second: file.to_owned(),
+                kind: kind_name(kind),
+                name: name.to_owned(),
+            }),
+        }
+    }
+}
+
+/// A partly built provider.
+struct PartialProvider<'p> {
+    package: &'p ScriptPackage,
+    prefix: &'p str,
+    functions: FunctionScripts,
+    names: NameRegistry<'p>,
+    builder: ProviderBuilder,
+}
+
+impl<'p> PartialProvider<'p> {
+    fn with_script(mut self, script: &'p PackageScript) -> Result<Self, TypedError> {
+        if script.description.kind == Kind::Function {
+            return self.with_functions(script);
+        }
+        let name = ComponentName::new(&script.file, &script.description, self.prefix)?;
+        self.names.register(name.kind, &name.terraform, &script.file)?;
+        let component = self.component(script, &name)?;
+        let schema = self.schema(script, &component.layout, i64::from(script.description.state_version));
+        let type_name = name.terraform.as_str();
+        self.builder = match script.description.kind {
+            Kind::Resource => {
+                let resource = Arc::new(TypedResource { component, schema });
+                if let Some(list) = self.list(script, &name, &resource)? {
+                    self.builder = self.builder.list_resource(type_name, Box::new(list));
+                }
+                self.builder.component(type_name, denobridge_framework::hub::Component::Resource(resource))
+            }
+            Kind::Datasource => self.builder.data_source(type_name, Box::new(TypedDataSource { component, schema })),
+            Kind::Ephemeral => {
+                self.builder.ephemeral_resource(type_name, Box::new(TypedEphemeral { component, schema }))
+            }
+            Kind::Action => self.builder.action(type_name, Box::new(TypedAction { component, schema })),
+            Kind::Function => self.builder,
+        };
+        Ok(self)
+    }
+
+    fn with_functions(mut self, script: &'p PackageScript) -> Result<Self, TypedError> {
+        for (name, described) in &script.description.functions {
+            let scripts = Arc::clone(&self.functions);
+            let (name, function) =
+                TypedFunction::from_description(&script.file, &script.location, (name, described), scripts)?;
+            self.names.register(ComponentKind::Function, &name, &script.file)?;
+            self.builder = self.builder.function(name, Box::new(function));
+        }
+        Ok(self)
+    }
+
+    fn script(&self, script: &PackageScript, layout: &Layout) -> Arc<Script> {
+        let names = layout.props.iter().chain(&layout.state).flat_map(|property| property.sensitive_names());
+        Arc::new(Script {
+            file: script.file.clone(),
+            location: script.location.clone(),
+            config_file: self.package.config_file.clone(),
+            sensitive_fields: Arc::new(SensitiveFields(names.collect())),
+        })
+    }
+
+    fn component(&self, script: &PackageScript, name: &ComponentName) -> Result<Component, TypedError> {
+        let description = &script.description;
+        let is_resource = description.kind == Kind::Resource;
+        let has_state = description.kind != Kind::Action;
+        let outline = ComponentSchemas {
+            file: &script.file,
+            name,
+            props: ("props", description.props.as_ref()),
+            write_only: description.write_only_props.as_ref().filter(|_| is_resource),
+            state: description.state.as_ref().filter(|_| has_state),
+            sensitive_state: description.sensitive_state.as_ref().filter(|_| has_state),
+        };
+        self.build_component(script, &outline)
+    }
+
+    fn build_component(&self, script: &PackageScript, outline: &ComponentSchemas<'_>) -> Result<Component, TypedError> {
+        let layout = Layout::from_schemas(outline)?;
+        let (member, props) = outline.props;
+        let place = |member| SchemaLocation::new(&script.file, member);
+        Ok(Component {
+            script: self.script(script, &layout),
+            props: build_checker(props, &layout.props, &place(member))?,
+            write_only: build_checker(outline.write_only, &layout.write_only, &place("writeOnlyProps"))?,
+            layout,
+        })
+    }
+
+    fn list(
+        &self,
+        script: &PackageScript,
+        name: &ComponentName,
+        resource: &Arc<TypedResource>,
+    ) -> Result<Option<TypedList>, TypedError> {
+        let Some(list) = &script.description.list else { return Ok(None) };
+        let name = name.list();
+        let props = ("list", Some(list));
+        let outline = ComponentSchemas {
+            file: &script.file,
+            name: &name,
+            props,
+            write_only: None,
+            state: None,
+            sensitive_state: None,
+        };
+        let component = self.build_component(script, &outline)?;
+        let schema = self.schema(script, &component.layout, 0);
+        Ok(Some(TypedList { component, schema, resource: Arc::clone(resource) }))
+    }
+
+    fn schema(&self, script: &PackageScript, layout: &Layout, version: i64) -> Schema {
+        let description = markdown(script.description.description.as_deref());
+        let deprecation = deprecation_message(script.description.deprecated.as_ref());
+        let gives_back = !matches!(layout.kind(), ComponentKind::Action | ComponentKind::ListResource);
+        let attributes = layout.attributes().into_iter();
+        let attributes =
+            attributes.map(|attribute| if gives_back { attribute } else { without_computed(attribute) }).collect();
+        Schema { version, block: Block { attributes, description, deprecation, ..Block::default() } }
+    }
+}

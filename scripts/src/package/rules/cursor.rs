@@ -1,0 +1,180 @@
+//! A position in JSON Schema documents. References are followed on demand, so recursive schemas need no special case.
+
+use denobridge_core::cty::{Value, ValueKind};
+use serde_json::Value as Json;
+
+use super::tree::Key;
+use crate::generic::values;
+
+const UNION_KEYWORDS: [&str; 2] = ["anyOf", "oneOf"];
+
+/// A subschema and the document that its references point into.
+#[derive(Clone, Copy)]
+struct Subschema<'s> {
+    root: &'s Json,
+    schema: &'s Json,
+}
+
+impl<'s> Subschema<'s> {
+    fn with_schema(self, schema: &'s Json) -> Self {
+        Self { schema, ..self }
+    }
+
+    fn list(self, keyword: &str) -> impl Iterator<Item = Self> + use<'s> {
+        self.schema[keyword].as_array().into_iter().flatten().map(move |schema| self.with_schema(schema))
+    }
+
+    fn child(self, key: &Key) -> Option<Self> {
+        let (named, others) = match key {
+            Key::Field(name) => (self.schema["properties"].get(&**name), "additionalProperties"),
+            Key::Index(index) => (self.schema["prefixItems"].get(index), "items"),
+        };
+        named.or_else(|| self.schema.get(others)).map(|schema| self.with_schema(schema))
+    }
+}
+
+/// The subschemas that apply to one value, outermost first.
+#[derive(Clone, Default)]
+pub(super) struct Cursor<'s>(Vec<Subschema<'s>>);
+
+impl<'s> Cursor<'s> {
+    pub fn from_documents(documents: impl IntoIterator<Item = &'s Json>) -> Self {
+        Self::from_parts(documents.into_iter().map(|root| Subschema { root, schema: root }))
+    }
+
+    fn from_parts(parts: impl IntoIterator<Item = Subschema<'s>>) -> Self {
+        let mut cursor = Self::default();
+        parts.into_iter().for_each(|part| cursor.add(part));
+        cursor
+    }
+
+    fn add(&mut self, part: Subschema<'s>) {
+        if self.0.iter().any(|known| std::ptr::eq(known.schema, part.schema)) {
+            return;
+        }
+        self.0.push(part);
+        let target = part.schema["$ref"]
+            .as_str()
+            .and_then(|reference| reference.strip_prefix('#'))
+            .and_then(|pointer| part.root.pointer(&percent_encoding::percent_decode_str(pointer).decode_utf8_lossy()));
+        target
+            .map(|schema| part.with_schema(schema))
+            .into_iter()
+            .chain(part.list("allOf"))
+            .for_each(|part| self.add(part));
+    }
+
+    /// Adds the parts that `more` finds in each part, including the added ones.
+    fn expand(mut self, more: impl Fn(Subschema<'s>) -> Vec<Subschema<'s>>) -> Self {
+        let mut index = 0;
+        while let Some(part) = self.0.get(index).copied() {
+            more(part).into_iter().for_each(|part| self.add(part));
+            index += 1;
+        }
+        self
+    }
+
+    /// Adds the union branches that describe `values`; all branches if no value decides.
+    pub fn select(self, values: &[&Value]) -> Self {
+        self.expand(|part| {
+            let branches: Vec<_> = UNION_KEYWORDS.iter().flat_map(|keyword| part.list(keyword)).collect();
+            let present = values.iter().filter(|value| !value.is_null());
+            let chosen: Vec<_> = present.flat_map(|value| best_branches(&branches, value)).collect();
+            if chosen.is_empty() { branches } else { chosen }
+        })
+    }
+
+    /// All subschemas at any depth.
+    pub fn descendants(&self) -> Self {
+        self.clone().expand(|part| {
+            let fields = part.schema["properties"].as_object().into_iter().flat_map(|fields| fields.values());
+            let others = ["items", "additionalProperties"].into_iter().filter_map(|keyword| part.schema.get(keyword));
+            let listed = UNION_KEYWORDS.into_iter().chain(["prefixItems"]).flat_map(|keyword| part.list(keyword));
+            fields.chain(others).map(|schema| part.with_schema(schema)).chain(listed).collect()
+        })
+    }
+
+    /// Whether a value can contain another value at this same position of the schema.
+    pub fn is_recursive(&self) -> bool {
+        let all = self.descendants();
+        let mut fields = all.get("properties").filter_map(Json::as_object).flat_map(|fields| fields.values());
+        self.0.first().is_some_and(|own| fields.any(|field| std::ptr::eq(field, own.schema)))
+    }
+
+    pub fn child(&self, key: &Key) -> Self {
+        Self::from_parts(self.0.iter().filter_map(|part| part.child(key)))
+    }
+
+    /// The values of a keyword.
+    pub fn get(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
+        self.0.iter().filter_map(move |part| part.schema.get(keyword))
+    }
+
+    /// The items of a keyword that holds one value or an array.
+    pub fn items(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
+        self.get(keyword).flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice))
+    }
+
+    pub fn field_names(&self) -> impl Iterator<Item = &'s str> {
+        self.get("properties").filter_map(Json::as_object).flat_map(|fields| fields.keys().map(String::as_str))
+    }
+
+    pub fn declares(&self, name: &str) -> bool {
+        self.get("properties").any(|fields| fields.get(name).is_some())
+    }
+
+    /// Whether `type`, `const` and `enum` allow the value. Other constraints do not tell branches apart.
+    pub fn allows(&self, value: &Value) -> bool {
+        let names: &[&str] = match value.kind() {
+            ValueKind::Unknown(..) => return true,
+            ValueKind::Null(_) => &["null"],
+            ValueKind::Bool(_) => &["boolean"],
+            ValueKind::Number(_) => &["number", "integer"],
+            ValueKind::String(_) => &["string"],
+            ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Tuple(_) => &["array"],
+            ValueKind::Map(..) | ValueKind::Object(_) => &["object"],
+        };
+        let mut unconstrained = true;
+        let admitted = self.0.iter().map(|part| Self(vec![*part])).any(|part| {
+            let mut allowed = part.get("const").chain(part.items("enum")).peekable();
+            unconstrained &= allowed.peek().is_none() && part.get("type").next().is_none();
+            match allowed.peek() {
+                Some(_) => allowed.any(|allowed| values::equals_json(value, allowed)),
+                None => part.items("type").any(|name| names.iter().any(|wanted| name == wanted)),
+            }
+        });
+        admitted || unconstrained
+    }
+
+    /// How well the value matches; higher is better. Stored values may match no branch completely.
+    fn score(&self, value: &Value) -> [bool; 4] {
+        let fields = || value.as_entries().into_iter().flatten().filter(|(_, field)| !field.is_null());
+        let (mut tags_match, mut types_match) = (true, true);
+        for (name, field) in fields() {
+            let child = self.child(&Key::Field(name.clone())).select(&[]);
+            if !child.allows(field) {
+                types_match = false;
+                tags_match &= child.get("const").next().is_none();
+            }
+        }
+        let is_complete = self.items("required").all(|required| fields().any(|(name, _)| required == &**name));
+        [self.allows(value), tags_match, is_complete, types_match]
+    }
+}
+
+fn best_branches<'s>(branches: &[Subschema<'s>], value: &Value) -> Vec<Subschema<'s>> {
+    let score = |branch: &Subschema<'s>| {
+        let leaves = Cursor::from_parts([*branch]).select(&[]).0.into_iter().map(|part| Cursor::from_parts([part]));
+        let leaves = leaves.filter(|leaf| UNION_KEYWORDS.iter().all(|keyword| leaf.get(keyword).next().is_none()));
+        leaves.map(|leaf| leaf.score(value)).max()
+    };
+    if !value.is_known() {
+        return branches.to_vec();
+    }
+    let scores: Vec<_> = branches.iter().map(score).collect();
+    let best = scores.iter().max();
+    let tied = branches.iter().zip(&scores).filter(|(_, score)| Some(*score) == best).map(|(branch, _)| *branch);
+    // Like a parser, take the first object that matches: the defaults of another one do not apply.
+    let is_decided = value.as_entries().is_some_and(|fields| fields.values().all(Value::is_known));
+    tied.take(if is_decided { 1 } else { branches.len() }).collect()
+}

@@ -1,0 +1,121 @@
+//! The built-in rules of `x-equality`.
+
+use std::collections::HashMap;
+
+use denobridge_core::cty::Value;
+use serde_json::Value as Json;
+use time::OffsetDateTime;
+use time::format_description::well_known::{Iso8601, Rfc2822, Rfc3339};
+
+use super::tree::elements;
+use crate::generic::values;
+
+/// A difference between two values that does not count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Equality {
+    CaseInsensitive,
+    EmptyIsAbsent,
+    Json,
+    Timestamp,
+    Unordered,
+}
+
+impl Equality {
+    pub const ALL: [(&str, Self); 5] = [
+        ("case-insensitive", Self::CaseInsensitive),
+        ("empty-is-absent", Self::EmptyIsAbsent),
+        ("json", Self::Json),
+        ("timestamp", Self::Timestamp),
+        ("unordered", Self::Unordered),
+    ];
+
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.iter().find(|(known, _)| *known == name).map(|(_, rule)| *rule)
+    }
+
+    /// On an array or object, such a rule applies to all strings inside.
+    pub fn compares_strings(self) -> bool {
+        matches!(self, Self::CaseInsensitive | Self::Json | Self::Timestamp)
+    }
+
+    /// Whether this rule alone makes two values equal.
+    pub fn equates(self, left: &Value, right: &Value) -> bool {
+        let strings = left.as_str().zip(right.as_str());
+        match self {
+            Self::CaseInsensitive => strings.is_some_and(|(left, right)| left.to_lowercase() == right.to_lowercase()),
+            Self::EmptyIsAbsent => is_empty(left) && is_empty(right),
+            Self::Json => strings.is_some_and(|(left, right)| equal_when_parsed(left, right, parse_json)),
+            Self::Timestamp => strings.is_some_and(|(left, right)| equal_when_parsed(left, right, parse_timestamp)),
+            Self::Unordered => {
+                let (left, right) = (elements(left), elements(right));
+                !left.is_empty() && left.len() == right.len() && count_values(left) == count_values(right)
+            }
+        }
+    }
+
+    /// A value that is the same for all strings that this rule equates. `None` if the rule does not apply to `text`.
+    pub fn normal_form(self, text: &str) -> Option<Value> {
+        match self {
+            Self::CaseInsensitive => Some(Value::string(text.to_lowercase())),
+            Self::Json => parse_json(text),
+            Self::Timestamp => {
+                parse_timestamp(text).map(|instant| Value::string(instant.unix_timestamp_nanos().to_string()))
+            }
+            Self::EmptyIsAbsent | Self::Unordered => None,
+        }
+    }
+}
+
+/// Whether the `x-equality` rule with this name makes two values equal.
+pub fn equal_under(rule: &str, left: &Value, right: &Value) -> bool {
+    Equality::from_name(rule).is_some_and(|rule| rule.equates(left, right))
+}
+
+fn count_values(values: &[Value]) -> HashMap<&Value, usize> {
+    let mut counts = HashMap::new();
+    values.iter().for_each(|value| *counts.entry(value).or_default() += 1);
+    counts
+}
+
+pub(super) fn is_empty(value: &Value) -> bool {
+    value.is_null()
+        || value.as_str() == Some("")
+        || value.as_elements().is_some_and(<[Value]>::is_empty)
+        || value.as_entries().is_some_and(|fields| fields.values().all(Value::is_null))
+}
+
+fn equal_when_parsed<T: PartialEq>(left: &str, right: &str, parse: fn(&str) -> Option<T>) -> bool {
+    parse(left).is_some_and(|left| Some(left) == parse(right))
+}
+
+fn parse_json(text: &str) -> Option<Value> {
+    values::from_json(&serde_json::from_str::<Json>(text).ok()?).ok()
+}
+
+fn parse_timestamp(text: &str) -> Option<OffsetDateTime> {
+    OffsetDateTime::parse(text, &Rfc3339)
+        .or_else(|_| OffsetDateTime::parse(text, &Iso8601::DEFAULT))
+        .or_else(|_| OffsetDateTime::parse(text, &Rfc2822))
+        .ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn string_rules_ignore_only_their_own_difference() {
+        let cases = [
+            ("case-insensitive", "Ärger", "äRGER", "Arger"),
+            ("json", r#"{"a": 1.0, "b": [1, 2]}"#, r#"{"b":[1,2],"a":1}"#, r#"{"a":1,"b":[2,1]}"#),
+            ("json", "9007199254740993", " 9007199254740993", "9007199254740992"),
+            ("timestamp", "2030-01-01T01:00:00+01:00", "2030-01-01T00:00:00.000Z", "2030-01-01T01:00:00Z"),
+            ("timestamp", "2030-01-01T00:00Z", "Tue, 01 Jan 2030 00:00:00 GMT", "2030-01-01T00:00:00.001Z"),
+        ];
+        for (rule, value, equal, different) in cases {
+            assert!(equal_under(rule, &Value::string(value), &Value::string(equal)), "{equal}");
+            assert!(!equal_under(rule, &Value::string(value), &Value::string(different)), "{different}");
+            assert!(!equal_under(rule, &Value::string("{"), &Value::string("}")), "{rule} on malformed values");
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Calls of the functions that a schema names.
+//!
+//! A rule that needs a result records the call and continues without it. The caller sends the recorded calls to the script
+//! and applies the rule again, until none is missing.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use denobridge_core::cty::{Path, Value};
+use serde_json::{Value as Json, json};
+
+use crate::generic::values;
+
+/// Known results and missing calls.
+#[derive(Default)]
+pub(in crate::package) struct Functions {
+    results: BTreeMap<String, Value>,
+    missing: RefCell<BTreeMap<String, Json>>,
+}
+
+impl Functions {
+    /// Whether an equality function accepts two values.
+    pub(super) fn equates(&self, name: &str, left: &Value, right: &Value) -> bool {
+        let call = json!({ "function": name, "arguments": [values::to_json(left), values::to_json(right)] });
+        self.result(call.to_string(), call).and_then(Value::as_bool) == Some(true)
+    }
+
+    /// The result of a default function. Each position gets its own.
+    pub(super) fn generate(&self, name: &str, position: &Path) -> Option<&Value> {
+        self.result(position.to_string(), json!({ "function": name, "arguments": [] }))
+    }
+
+    fn result(&self, key: String, call: Json) -> Option<&Value> {
+        let result = self.results.get(&key);
+        if result.is_none() {
+            self.missing.borrow_mut().insert(key, call);
+        }
+        result
+    }
+
+    /// The calls whose results are missing.
+    pub fn missing(&self) -> Vec<Json> {
+        self.missing.borrow().values().cloned().collect()
+    }
+
+    /// Stores the results of the [missing](Self::missing) calls, in the same order.
+    pub fn resolve(&mut self, results: &[Value]) {
+        self.results.extend(self.missing.take().into_keys().zip(results.iter().cloned()));
+    }
+}

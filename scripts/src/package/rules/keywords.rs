@@ -1,0 +1,110 @@
+//! The keywords that denobridge adds to JSON Schema, and warnings about misspelt ones.
+
+use denobridge_core::suggest::similar;
+use serde_json::Value as Json;
+
+use super::equality::Equality;
+use crate::package::ScriptPackage;
+use crate::package::schema::SchemaLocation;
+use crate::package::sdk::EXACT_TYPES;
+
+pub(super) const COMPUTED: &str = "x-computed";
+pub(super) const DEFAULT_FUNCTION: &str = "x-default-function";
+pub(super) const EQUALITY: &str = "x-equality";
+pub(super) const REPLACES: &str = "x-replaces";
+pub(super) const STABLE: &str = "x-stable";
+pub(in crate::package) const UNREADABLE: &str = "x-unreadable";
+pub(in crate::package) const CREATE_FIRST: &str = "x-create-first";
+pub(in crate::package) const ENVIRONMENT: &str = "x-env";
+const SENSITIVE: &str = "x-sensitive";
+const AUTONAMED: &str = "x-autonamed";
+
+const FLAGS: [&str; 8] = [AUTONAMED, COMPUTED, CREATE_FIRST, EXACT_TYPES, REPLACES, SENSITIVE, STABLE, UNREADABLE];
+
+/// Each keyword, and the words that people try for it, in lower case and without separators.
+const SPELLINGS: [(&str, &[&str]); 12] = [
+    (AUTONAMED, &["autonamed"]),
+    (COMPUTED, &["computed", "serverdefault"]),
+    (CREATE_FIRST, &["createfirst", "createbeforedestroy", "createbeforedelete"]),
+    (DEFAULT_FUNCTION, &["defaultfunction"]),
+    ("x-deprecated", &["deprecated"]),
+    (ENVIRONMENT, &["environment", "envvar", "fromenv"]),
+    (EQUALITY, &["equality", "equals", "compare", "unordered", "caseinsensitive"]),
+    (EXACT_TYPES, &["exacttypes"]),
+    (REPLACES, &["replaces", "replacement", "forcenew", "immutable", "requiresreplace", "replaceonchanges"]),
+    (SENSITIVE, &["sensitive", "secret", "password"]),
+    (STABLE, &["stable", "usestateforunknown"]),
+    (UNREADABLE, &["unreadable", "notreturned", "returnedonce", "inputonly"]),
+];
+
+/// Warnings about keywords that look like denobridge's but have no effect. Other tools' extensions are ignored.
+pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let mut check = |file: &str, member: &str, schema: Option<&Json>| {
+        visit(schema.unwrap_or(&Json::Null), &SchemaLocation::new(file, member), &mut warnings);
+    };
+    check("denobridge.json", "config", package.config.as_ref());
+    for script in &package.scripts {
+        let (file, description) = (&script.file, &script.description);
+        check(file, "props", description.props.as_ref());
+        check(file, "writeOnlyProps", description.write_only_props.as_ref());
+        check(file, "state", description.state.as_ref());
+        check(file, "sensitiveState", description.sensitive_state.as_ref());
+        check(file, "list", description.list.as_ref());
+    }
+    warnings
+}
+
+fn visit(schema: &Json, place: &SchemaLocation<'_>, warnings: &mut Vec<String>) {
+    for branch in schema.as_array().into_iter().flatten() {
+        visit(branch, place, warnings);
+    }
+    for (keyword, value) in schema.as_object().into_iter().flatten() {
+        match keyword.as_str() {
+            "properties" | "$defs" | "definitions" => {
+                let fields = value.as_object().into_iter().flatten();
+                fields.for_each(|(name, schema)| visit(schema, &place.property(name), warnings));
+            }
+            "items" | "prefixItems" | "additionalProperties" => visit(value, &place.elements(), warnings),
+            "allOf" | "anyOf" | "oneOf" => visit(value, place, warnings),
+            _ => {
+                warnings.extend(hint(keyword, value).or_else(|| misplaced_hint(keyword, &place.path)).map(|hint| {
+                    format!("{}: `{keyword}` on `{}` has no effect.\nhint: {hint}", place.file, place.path)
+                }))
+            }
+        }
+    }
+}
+
+/// Where a keyword belongs, if it has no effect at `path`.
+fn misplaced_hint(keyword: &str, path: &str) -> Option<String> {
+    let is_setting = path.strip_prefix("config.").is_some_and(|name| !name.contains(['.', '[']));
+    match keyword {
+        CREATE_FIRST if path != "props" => Some("set it on the props object of a resource".to_owned()),
+        ENVIRONMENT if !is_setting => Some("set it on a top-level setting in denobridge.json".to_owned()),
+        _ => None,
+    }
+}
+
+/// How to fix a keyword, if it needs fixing.
+fn hint(keyword: &str, value: &Json) -> Option<String> {
+    if FLAGS.contains(&keyword) {
+        return (!value.is_boolean()).then(|| "its value must be `true` or `false`".to_owned());
+    }
+    if keyword == EQUALITY {
+        let is_rule =
+            |rule: &&Json| rule.as_str().and_then(Equality::from_name).is_some() || rule["function"].is_string();
+        let invalid =
+            value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().find(|rule| !is_rule(rule))?;
+        let names = Equality::ALL.map(|(name, _)| format!("{name:?}")).join(", ");
+        return Some(format!("{invalid} is not an equality rule; use {names} or a function"));
+    }
+    if keyword == "deprecated" || SPELLINGS.iter().any(|(known, _)| *known == keyword) {
+        return None;
+    }
+    let word = keyword.to_lowercase().replace(['-', '_'], "");
+    let words = SPELLINGS.iter().flat_map(|(_, words)| words.iter().copied());
+    let nearest = similar(word.strip_prefix('x').unwrap_or(&word), words)?;
+    let (meant, _) = SPELLINGS.iter().find(|(_, words)| words.contains(&nearest))?;
+    Some(format!("did you mean `{meant}`?"))
+}

@@ -1,0 +1,253 @@
+//! The keywords that apply to one value of a component.
+
+use std::collections::BTreeSet;
+
+use denobridge_core::cty::{Path, Value};
+use serde_json::Value as Json;
+
+use super::cursor::Cursor;
+use super::equality::Equality;
+use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, UNREADABLE};
+use super::tree::{self, Key};
+use crate::generic::values;
+use crate::package::schema::{Property, Shape};
+
+/// The schemas of a component's props and outputs.
+#[derive(Clone, Debug, PartialEq)]
+pub(in crate::package) struct Rules {
+    props: Option<Json>,
+    outputs: Vec<Json>,
+    shape: Shape,
+}
+
+impl Rules {
+    /// `properties` are the attributes that were read from these schemas.
+    pub fn new(props: Option<&Json>, outputs: &[Option<&Json>], properties: Vec<Property>) -> Self {
+        let outputs = outputs.iter().filter_map(|schema| schema.cloned()).collect();
+        Self { props: props.cloned(), outputs, shape: Shape::Object(properties.into()) }
+    }
+
+    pub fn shape(&self) -> &Shape {
+        &self.shape
+    }
+
+    pub fn root(&self) -> Node<'_> {
+        let (input, output) = (Cursor::from_documents(&self.props), Cursor::from_documents(&self.outputs));
+        Node { declared: input.clone(), input, output, shape: Some(&self.shape), ..Node::default() }
+    }
+}
+
+/// A position in a component's props and outputs.
+#[derive(Clone, Default)]
+pub(in crate::package) struct Node<'s> {
+    /// The props schema before the branches of a union were chosen.
+    declared: Cursor<'s>,
+    input: Cursor<'s>,
+    output: Cursor<'s>,
+    /// The position, with the script's names.
+    pub path: Path,
+    /// The Terraform type. `None` inside a dynamic attribute, where a plan must repeat the configuration exactly.
+    pub shape: Option<&'s Shape>,
+    /// The Terraform attribute at this position, if there is one.
+    pub attribute: Option<&'s Property>,
+    /// The props schema declares this field by name.
+    pub is_prop: bool,
+    /// The state schema declares this field by name.
+    pub is_output: bool,
+    /// The props schema requires this field.
+    pub(super) is_required: bool,
+    /// The value or one of its parents is marked `x-replaces`.
+    pub(super) replaces: bool,
+    /// The value or one of its parents is marked `x-stable`.
+    pub(super) is_stable: bool,
+    /// The built-in equality rules, including those inherited from parents.
+    pub(super) equality: BTreeSet<Equality>,
+}
+
+impl<'s> Node<'s> {
+    /// The node of a child. Its values in `parents` choose among the branches of a union.
+    pub fn child(&self, key: &Key, parents: &[&Value]) -> Self {
+        self.child_with(key, &parents.iter().map(|parent| key.get_or_null(parent)).collect::<Vec<_>>())
+    }
+
+    /// The node of a child that has the given values.
+    pub(super) fn child_with(&self, key: &Key, values: &[&Value]) -> Self {
+        let declared = self.input.child(key);
+        let mut child = Self {
+            input: declared.clone().select(values),
+            declared,
+            output: self.output.child(key).select(values),
+            path: self.path.clone().then(key.step()),
+            ..Self::default()
+        };
+        if let Key::Field(name) = key {
+            (child.is_prop, child.is_output) = (self.input.declares(name), self.output.declares(name));
+            child.is_required = self.input.items("required").any(|required| required == &**name);
+            if let Some(Shape::Object(properties)) = self.shape {
+                child.attribute = properties.iter().find(|property| property.script == *name);
+            }
+        }
+        child.shape = match self.shape {
+            Some(Shape::List(element) | Shape::Map(element)) => Some(element),
+            _ => child.attribute.map(|property| &property.shape),
+        };
+        child.replaces = self.replaces || child.input.get(REPLACES).any(|value| value == true);
+        child.is_stable = self.is_stable || child.flag(STABLE);
+        let inherited = self.equality.iter().copied().filter(|rule| rule.compares_strings());
+        let own = child.equality_rules().filter_map(Json::as_str).filter_map(Equality::from_name);
+        child.equality = inherited.chain(own).collect();
+        child
+    }
+
+    /// The node with only the union branch of `value`, whose fields and defaults may differ from those of other branches.
+    pub(super) fn for_value(&self, value: &Value) -> Self {
+        Self { input: self.declared.clone().select(&[value]), ..self.clone() }
+    }
+
+    /// The node of a nested attribute, in an object or in the elements of a collection.
+    pub fn nested(&self, name: &str) -> Self {
+        match self.shape {
+            Some(Shape::List(_)) => self.child(&Key::Index(0), &[]).nested(name),
+            Some(Shape::Map(_)) => self.child(&Key::Field("".into()), &[]).nested(name),
+            _ => self.child(&Key::Field(name.into()), &[]),
+        }
+    }
+
+    /// The declared fields, and the positions that `values` have.
+    pub(super) fn keys(&self, values: &[&Value]) -> BTreeSet<Key> {
+        if let Some(Shape::Object(properties)) = self.shape {
+            return properties.iter().map(|property| Key::Field(property.script.clone())).collect();
+        }
+        self.input.field_names().map(|name| Key::Field(name.into())).chain(tree::keys(values)).collect()
+    }
+
+    fn flag(&self, keyword: &'static str) -> bool {
+        self.input.get(keyword).chain(self.output.get(keyword)).any(|value| value == true)
+    }
+
+    fn equality_rules(&self) -> impl Iterator<Item = &'s Json> {
+        self.input.items(EQUALITY).chain(self.output.items(EQUALITY))
+    }
+
+    pub(super) fn equality_functions(&self) -> impl Iterator<Item = &'s str> {
+        self.equality_rules().filter_map(|rule| rule["function"].as_str())
+    }
+
+    /// Whether values can be equal as a whole although their children differ.
+    pub(super) fn has_own_equality(&self) -> bool {
+        self.equality_rules().next().is_some()
+    }
+
+    /// Whether the value is empty and the schema treats it as absent.
+    pub(super) fn treats_as_absent(&self, value: &Value) -> bool {
+        self.equality.contains(&Equality::EmptyIsAbsent) && Equality::EmptyIsAbsent.equates(value, &tree::ABSENT)
+    }
+
+    /// The constant default.
+    pub(super) fn default_value(&self) -> Option<Value> {
+        let default = self.input.get("default").find(|default| self.is_prop && !default.is_null())?;
+        // The default of a recursive field would contain itself without end.
+        values::from_json(default)
+            .ok()
+            .filter(|default| default.as_entries().is_none() || !self.declared.is_recursive())
+    }
+
+    /// The name of the function that generates the default.
+    pub fn default_function(&self) -> Option<&'s str> {
+        self.input.get(DEFAULT_FUNCTION).find_map(Json::as_str)
+    }
+
+    /// Whether the server chooses the value if the configuration has none.
+    pub fn is_server_chosen(&self) -> bool {
+        let is_mandatory = self
+            .attribute
+            .map_or_else(|| self.is_required && !self.allows_null(), |one| self.is_prop && one.is_required_in_config());
+        let has_default = || self.default_function().is_some() || self.default_value().is_some();
+        (self.is_output || self.flag(COMPUTED) || self.flag(STABLE)) && !is_mandatory && !has_default()
+    }
+
+    /// Whether `read` cannot return the value.
+    pub fn is_unreadable(&self) -> bool {
+        self.flag(UNREADABLE)
+    }
+
+    /// Whether a null in the state means that the value was never recorded: it is new, or `read` cannot return it.
+    pub(super) fn may_be_unrecorded(&self) -> bool {
+        self.attribute.is_some_and(Property::is_required_in_config) || self.is_unreadable()
+    }
+
+    /// The declared fields that can tell objects of this schema apart, the required ones first.
+    pub(super) fn distinguishing_fields(&self) -> impl Iterator<Item = (Key, bool)> {
+        let required = self.input.items("required").filter_map(Json::as_str).map(|name| (name, true));
+        let names = required.chain(self.input.field_names().map(|name| (name, false)));
+        let is_output = self.input.field_names().next().is_none();
+        let outputs = self.output.items("required").filter_map(Json::as_str).filter(move |_| is_output);
+        let names = names.chain(outputs.map(|name| (name, true)));
+        names.map(|(name, is_required)| (Key::Field(name.into()), is_required)).filter(|(key, _)| {
+            let field = self.child_with(key, &[]);
+            let schema = if field.is_prop { &field.input } else { &field.output };
+            schema.get("const").chain(schema.get("enum")).next().is_none() && !field.is_unreadable()
+        })
+    }
+
+    /// Whether this is an optional prop for which the schema declares no kind of default.
+    pub(super) fn is_plain_optional(&self) -> bool {
+        let is_optional = self.is_prop && (!self.is_required || self.allows_null());
+        is_optional && !self.is_chosen_at_apply() && self.default_value().is_none()
+    }
+
+    /// Whether every response must contain this output. If one does not, the stored value is the best there is.
+    pub fn is_required_output(&self) -> bool {
+        !self.is_prop && self.attribute.is_some_and(Property::is_required_in_config)
+    }
+
+    /// Whether an omitted value is chosen during the apply, by the server or by a default function.
+    pub(super) fn is_chosen_at_apply(&self) -> bool {
+        self.is_server_chosen() || self.default_function().is_some()
+    }
+
+    /// Whether [`Self::is_chosen_at_apply`] can hold for some choice among the node's union branches.
+    pub(super) fn may_be_chosen_at_apply(&self) -> bool {
+        self.is_output || self.flag(COMPUTED) || self.flag(STABLE) || self.default_function().is_some()
+    }
+
+    /// Whether the schema of an element depends on its index.
+    pub(super) fn is_tuple(&self) -> bool {
+        self.input.get("prefixItems").chain(self.output.get("prefixItems")).next().is_some()
+    }
+
+    /// Whether a plan may have a value here although the configuration has none.
+    pub fn is_computed(&self) -> bool {
+        self.is_chosen_at_apply() || self.equality.contains(&Equality::EmptyIsAbsent)
+    }
+
+    /// Whether a value that was chosen once survives updates. One that cannot be updated in place always does.
+    pub(super) fn survives_updates(&self) -> bool {
+        self.is_stable || self.flag(REPLACES) || self.default_function().is_some()
+    }
+
+    pub(super) fn allows_null(&self) -> bool {
+        self.declared.clone().select(&[]).allows(&tree::ABSENT)
+    }
+
+    /// Whether the value or any part of it is marked `x-replaces`.
+    pub(super) fn may_replace(&self) -> bool {
+        self.replaces || self.input.descendants().get(REPLACES).any(|value| value == true)
+    }
+
+    /// Whether any rule applies to the value or to a part of it.
+    pub(super) fn has_rules(&self) -> bool {
+        let (input, output) = (self.input.descendants(), self.output.descendants());
+        let is_used = |keyword| input.get(keyword).chain(output.get(keyword)).next().is_some();
+        let is_prop_and_output = input.field_names().any(|name| output.declares(name));
+        self.replaces
+            || !self.equality.is_empty()
+            || is_prop_and_output
+            || [COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, UNREADABLE, "default"].into_iter().any(is_used)
+    }
+
+    /// Whether the children are planned one by one, because they are or contain attributes.
+    pub(super) fn has_nested_attributes(&self) -> bool {
+        self.shape.is_some_and(Shape::has_object)
+    }
+}

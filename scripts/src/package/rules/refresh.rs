@@ -1,0 +1,175 @@
+//! Merging the result of `read` into a stored object, so that only real differences become drift.
+
+use std::collections::HashSet;
+
+use denobridge_core::cty::{Path, Value};
+
+use super::compare::is_unordered;
+use super::defaults::with_static_defaults;
+use super::equality::is_empty;
+use super::tree::{ABSENT, Key, elements, insert_if_missing, keys, map_children};
+use super::{Comparer, Node};
+use crate::generic::values;
+use crate::package::schema::{OnMissing, Shape, from_script};
+
+/// Fills the gaps of `value` from `fallback`. Scripts may return a field in the props, in the state or in both.
+pub(in crate::package) fn with_fallback(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    value: &Value,
+    fallback: &Value,
+) -> Value {
+    if value.is_null() || fallback.is_null() {
+        return if fallback.is_null() { value.clone() } else { fallback.clone() };
+    }
+    let counterpart = comparer.counterparts(node, fallback, value);
+    map_children(value, node.keys(&[value]), |key, child| {
+        with_fallback(comparer, &node.child(key, &[value]), child, counterpart(key))
+    })
+}
+
+/// The remote value, with the prior spelling wherever the two are equal. `prior` is null after an import.
+pub(in crate::package) fn merge_remote(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    prior: &Value,
+    remote: &Value,
+) -> Value {
+    let is_usable = |shape: &Shape| !from_script(shape, remote, OnMissing::UseNull, &mut Vec::new()).is_null();
+    if remote.is_null() || !node.shape.is_none_or(is_usable) {
+        return unreported_value(comparer, node, prior, remote);
+    }
+    let remote = &sort_like_prior(comparer, node, prior, remote);
+    let counterpart = comparer.counterparts(node, prior, remote);
+    let branch = node.for_value(remote);
+    let merged = map_children(remote, branch.keys(&[remote]), |key, child| {
+        let node = branch.child_with(key, &[counterpart(key), child]);
+        let is_other = matches!(key, Key::Index(_))
+            && !branch.is_tuple()
+            && !comparer.is_same_object(&node, counterpart(key), child);
+        let before = if is_other { &readable_props(&node, counterpart(key)) } else { counterpart(key) };
+        let is_omitted = before.is_null() && node.is_plain_optional();
+        // Some APIs return a placeholder for an unreadable value.
+        let is_first_output = !node.is_prop && before.is_null() && !is_empty(child);
+        match prior.is_null() {
+            _ if node.is_unreadable() && !is_first_output => counterpart(key).clone(),
+            true if child.is_null() => import_default(&node),
+            true if node.treats_as_absent(child) => child.clone(),
+            // A value that cannot change cannot have drifted, so it is the server's default.
+            false if is_omitted && comparer.replaces(&node, child, &ABSENT) => ABSENT.clone(),
+            _ => merge_remote(comparer, &node, before, child),
+        }
+    });
+    // An attribute shows its default, so there null and the default are not interchangeable.
+    let lacks_default = prior.is_null() && node.attribute.is_some() && node.default_value().is_some();
+    let may_keep = (node.has_own_equality() || !node.has_nested_attributes()) && !lacks_default;
+    if may_keep && comparer.equal(node, prior, &merged) { prior.clone() } else { merged }
+}
+
+/// A stored element without the values that must not pass to another element in its place.
+fn readable_props(node: &Node<'_>, value: &Value) -> Value {
+    if node.is_unreadable() || (node.is_output && !node.is_prop) {
+        return ABSENT.clone();
+    }
+    map_children(value, node.keys(&[value]), |key, child| readable_props(&node.child(key, &[value]), child))
+}
+
+/// The value for a field that `read` omitted or returned with the wrong type.
+fn unreported_value(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &Value) -> Value {
+    let was_chosen_once = node.survives_updates() && node.is_chosen_at_apply();
+    // Many APIs never return a value that can only be set once. Forgetting it would replace the object.
+    let cannot_change = node.replaces || was_chosen_once || comparer.replaces(node, prior, &ABSENT);
+    let is_equal = remote.is_null() && (comparer.equal(node, prior, remote) || node.treats_as_absent(prior));
+    let is_required = node.is_required_output() || (remote.is_null() && node.is_required && !node.allows_null());
+    if !prior.is_null() && (cannot_change || is_equal || is_required) {
+        prior.clone()
+    } else if remote.is_null() && node.attribute.is_some() {
+        with_static_defaults(node, &ABSENT)
+    } else {
+        ABSENT.clone()
+    }
+}
+
+/// The props that a refresh resets from another value to their default, because `read` omitted them.
+pub(in crate::package) fn reset_to_default(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    prior: &Value,
+    remote: &Value,
+) -> Vec<Path> {
+    if prior.is_null() || node.is_unreadable() {
+        return Vec::new();
+    }
+    if remote.is_null() {
+        let is_reset = node.default_value().is_some() && unreported_value(comparer, node, prior, remote) != *prior;
+        return is_reset.then(|| node.path.clone()).into_iter().collect();
+    }
+    let counterpart = comparer.counterparts(node, prior, remote);
+    let inside =
+        |key: Key| reset_to_default(comparer, &node.child(&key, &[remote]), counterpart(&key), key.get_or_null(remote));
+    node.keys(&[remote]).into_iter().flat_map(inside).collect()
+}
+
+/// Restores the unreadable server-chosen values that an update did not return again.
+pub(in crate::package) fn with_unreadable(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    prior: &Value,
+    value: &Value,
+) -> Value {
+    if prior.is_null() || !node.has_rules() {
+        return value.clone();
+    }
+    if node.is_unreadable() && node.is_server_chosen() && (value.is_null() || !value.is_known()) {
+        return prior.clone();
+    }
+    let predecessor = comparer.predecessors(node, prior, value);
+    map_children(value, node.keys(&[value]), |key, child| {
+        with_unreadable(comparer, &node.child(key, &[value]), predecessor(key), child)
+    })
+}
+
+/// The value for an absent field when no configuration is known. A plan can keep an empty value, but not a null one.
+fn import_default(node: &Node<'_>) -> Value {
+    let may_be_empty = node.treats_as_absent(&ABSENT) && node.default_value().is_none();
+    match node.attribute.map(|attribute| &attribute.shape) {
+        Some(Shape::String) if may_be_empty => Value::string(""),
+        Some(Shape::List(_)) if may_be_empty => Value::tuple([]),
+        Some(Shape::Map(_) | Shape::Object(_)) if may_be_empty => Value::object::<&str>([]),
+        Some(_) => with_static_defaults(node, &ABSENT),
+        None => ABSENT.clone(),
+    }
+}
+
+/// Sorts an unordered array like its prior value. New elements come last.
+fn sort_like_prior(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &Value) -> Value {
+    if remote.as_elements().is_none() || !is_unordered(node, &[prior]) {
+        return remote.clone();
+    }
+    let known: Vec<usize> = comparer.pair_elements(node, remote, prior).into_iter().flatten().collect();
+    let paired: HashSet<_> = known.iter().copied().collect();
+    let added = (0..elements(remote).len()).filter(|index| !paired.contains(index));
+    Value::tuple(known.iter().copied().chain(added).map(|index| Key::Index(index).get_or_null(remote).clone()))
+}
+
+/// The part of `full` that the host stores. A dynamic attribute must equal its configuration, so it cannot show values
+/// that the server or a default function added to `shown`.
+pub(in crate::package) fn visible_part(node: &Node<'_>, shown: &Value, full: &Value) -> Value {
+    let is_output = node.is_output && !node.is_prop;
+    if shown.is_null() || !shown.is_known() || is_output {
+        return full.clone();
+    }
+    let value = map_children(full, keys(&[shown, full]), |key, child| {
+        let node = node.child(key, &[full]);
+        let is_hidden = node.shape.is_none() && key.get_or_null(shown).is_null() && node.is_chosen_at_apply();
+        // Terraform compares the type of a null too.
+        if is_hidden { key.get_or_null(shown).clone() } else { visible_part(&node, key.get_or_null(shown), child) }
+    });
+    let nulls = keys(&[shown]).into_iter().filter(|key| key.get_or_null(shown).is_null());
+    let value = nulls.fold(value, |value, key| insert_if_missing(value, &key, key.get_or_null(shown)));
+    // Equal children mean that only the kind of collection differs.
+    let is_rebuilt =
+        keys(&[&value]) == keys(&[shown]) && value.children().next().is_some() && value.children().eq(shown.children());
+    let is_equal = || value.is_wholly_known() && values::equals_json(shown, &values::to_json(&value));
+    if is_rebuilt || is_equal() { shown.clone() } else { value }
+}

@@ -1,0 +1,79 @@
+//! Traversing arrays and objects alike.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, LazyLock};
+
+use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
+
+/// Represents a missing value.
+pub(super) static ABSENT: LazyLock<Value> = LazyLock::new(|| Value::null(Type::Dynamic));
+
+/// The position of a value in its parent.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::package) enum Key {
+    Field(Arc<str>),
+    Index(usize),
+}
+
+impl Key {
+    /// The child at this position, or null.
+    pub fn get_or_null<'v>(&self, parent: &'v Value) -> &'v Value {
+        self.find(parent).unwrap_or(&ABSENT)
+    }
+
+    pub fn find<'v>(&self, parent: &'v Value) -> Option<&'v Value> {
+        match self {
+            Self::Field(name) => parent.as_entries()?.get(name),
+            Self::Index(index) => parent.as_elements()?.get(*index),
+        }
+    }
+
+    pub fn step(&self) -> PathStep {
+        match self {
+            Self::Field(name) => PathStep::Attribute(Arc::clone(name)),
+            Self::Index(index) => PathStep::Index(i64::try_from(*index).unwrap_or(i64::MAX)),
+        }
+    }
+}
+
+/// The positions that any of the values has.
+pub(super) fn keys(values: &[&Value]) -> BTreeSet<Key> {
+    let fields = values.iter().filter_map(|value| value.as_entries()).flat_map(|entries| entries.keys().cloned());
+    let length = values.iter().map(|value| elements(value).len()).max().unwrap_or(0);
+    fields.map(Key::Field).chain((0..length).map(Key::Index)).collect()
+}
+
+pub(super) fn elements(value: &Value) -> &[Value] {
+    value.as_elements().unwrap_or_default()
+}
+
+/// Maps the children of `value` at `keys`. A field that maps to null is dropped, unless it was null already. A value
+/// whose children do not change keeps its type.
+pub(super) fn map_children(value: &Value, keys: BTreeSet<Key>, mut map: impl FnMut(&Key, &Value) -> Value) -> Value {
+    let mapped = if let Some(entries) = value.as_entries() {
+        let fields = keys.into_iter().filter_map(|key| {
+            let Key::Field(name) = &key else { return None };
+            let child = map(&key, key.get_or_null(value));
+            (!child.is_null() || entries.get(name).is_some_and(Value::is_null)).then(|| (Arc::clone(name), child))
+        });
+        Value::object(fields.collect::<Vec<_>>())
+    } else if let Some(items) = value.as_elements() {
+        Value::tuple(items.iter().enumerate().map(|(index, item)| map(&Key::Index(index), item)).collect::<Vec<_>>())
+    } else {
+        return value.clone();
+    };
+    let is_unchanged = mapped.as_entries() == value.as_entries() && mapped.as_elements() == value.as_elements();
+    if is_unchanged { value.clone() } else { mapped.with_marks(value.marks()) }
+}
+
+/// Adds a field to an object that lacks it.
+pub(super) fn insert_if_missing(value: Value, key: &Key, child: &Value) -> Value {
+    match (value.as_entries(), key) {
+        (Some(fields), Key::Field(name)) if !fields.contains_key(name) => {
+            let is_object = matches!(value.kind(), ValueKind::Object(_));
+            let object = if is_object { value } else { Value::object(fields.clone()).with_marks(value.marks()) };
+            object.with_attribute(Arc::clone(name), child.clone())
+        }
+        _ => value,
+    }
+}

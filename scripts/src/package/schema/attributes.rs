@@ -1,0 +1,127 @@
+//! Builds Terraform attributes, with annotations for Pulumi and for validation.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Type;
+use denobridge_core::schema::{
+    Annotations, Attribute, AttributeType, Description, DescriptionKind, NestedObject, Nesting,
+};
+
+use super::shape::{Property, Shape};
+
+/// The source of an attribute's value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::package) enum Role {
+    /// Configured and stored.
+    Input,
+    /// Configured and write-only.
+    WriteOnly,
+    /// Computed by the script.
+    Computed {
+        /// Declared in the sensitive state.
+        sensitive: bool,
+    },
+    /// Configured, or computed by the script if omitted.
+    OptionalComputed {
+        /// Declared in the sensitive state.
+        sensitive: bool,
+    },
+}
+
+/// The attribute of a property.
+pub(in crate::package) fn attribute(property: &Property, role: Role) -> Attribute {
+    let facts = &property.facts;
+    let mut attribute = match nested_properties(&property.shape) {
+        Some((nesting, properties)) => Attribute {
+            ty: AttributeType::Nested(NestedObject {
+                nesting,
+                attributes: properties.iter().map(|inner| self::attribute(inner, nested_role(role))).collect(),
+            }),
+            ..Attribute::new(Arc::clone(&property.terraform), Type::Dynamic)
+        },
+        None => Attribute::new(Arc::clone(&property.terraform), property.shape.ty()),
+    };
+    let has_default = facts.default.is_some() && matches!(role, Role::Input | Role::OptionalComputed { .. });
+    match role {
+        Role::Computed { .. } => attribute.computed = true,
+        Role::Input | Role::WriteOnly | Role::OptionalComputed { .. } => {
+            attribute.required = property.is_required_in_config();
+            attribute.optional = !attribute.required;
+            attribute.write_only = role == Role::WriteOnly;
+            let may_be_found = matches!(role, Role::OptionalComputed { .. }) || has_default;
+            attribute.computed = may_be_found && attribute.optional;
+        }
+    }
+    if let Role::Computed { sensitive } | Role::OptionalComputed { sensitive } = role {
+        attribute.sensitive = sensitive;
+    }
+    attribute.sensitive |= facts.sensitive;
+    attribute.description = markdown(facts.description.as_deref());
+    attribute.deprecation.clone_from(&facts.deprecation);
+    attribute.annotations = Some(Arc::new(annotations(property, role, has_default)));
+    attribute
+}
+
+/// Clears `computed` for components without a result, such as actions. Their defaults are only applied in the request
+/// to the script.
+pub(in crate::package) fn without_computed(attribute: Attribute) -> Attribute {
+    let ty = match attribute.ty {
+        AttributeType::Nested(nested) => AttributeType::Nested(NestedObject {
+            attributes: nested.attributes.into_iter().map(without_computed).collect(),
+            ..nested
+        }),
+        plain => plain,
+    };
+    Attribute { ty, computed: false, ..attribute }
+}
+
+/// A Markdown description, which is empty for `None`.
+pub(in crate::package) fn markdown(text: Option<&str>) -> Description {
+    Description { text: text.unwrap_or_default().to_owned(), kind: DescriptionKind::Markdown }
+}
+
+fn annotations(property: &Property, role: Role, has_default: bool) -> Annotations {
+    let facts = &property.facts;
+    Annotations {
+        script_name: Some(Arc::clone(&property.script)),
+        pulumi_name: Some(Arc::clone(&property.pulumi)),
+        // Outputs are not validated against the enum, so that a new server value cannot lose an object.
+        enum_values: if matches!(role, Role::Computed { .. }) { Vec::new() } else { facts.allowed.clone() },
+        union_of: match &property.shape {
+            Shape::Dynamic { union_of } => union_of.clone(),
+            _ => Vec::new(),
+        },
+        replaces: facts.replaces && matches!(role, Role::Input | Role::OptionalComputed { .. }),
+        autonamed: facts.autonamed && matches!(role, Role::Input | Role::OptionalComputed { .. }),
+        // An SDK would send the default, which must not override an environment variable or describe an imported object.
+        default: facts.default.clone().filter(|_| has_default && !facts.unreadable && facts.variable.is_none()),
+        whole_number: matches!(property.shape, Shape::Number { whole: true }),
+        ..Annotations::default()
+    }
+}
+
+/// The role of nested attributes. A value is either configured or computed as a whole.
+fn nested_role(role: Role) -> Role {
+    match role {
+        Role::OptionalComputed { .. } => Role::Input,
+        Role::Computed { .. } => Role::Computed { sensitive: false },
+        other => other,
+    }
+}
+
+/// The nesting mode and properties of a nested attribute.
+fn nested_properties(shape: &Shape) -> Option<(Nesting, &Arc<[Property]>)> {
+    match shape {
+        Shape::Object(properties) => Some((Nesting::Single, properties)),
+        Shape::List(element) => Some((Nesting::List, object_properties(element)?)),
+        Shape::Map(element) => Some((Nesting::Map, object_properties(element)?)),
+        _ => None,
+    }
+}
+
+fn object_properties(shape: &Shape) -> Option<&Arc<[Property]>> {
+    match shape {
+        Shape::Object(properties) => Some(properties),
+        _ => None,
+    }
+}

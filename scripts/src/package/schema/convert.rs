@@ -1,0 +1,217 @@
+//! Converts values between attributes and scripts, renaming fields and omitting unset ones.
+
+use std::fmt;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value, ValueKind};
+
+use super::shape::{Property, Shape};
+
+/// A script value that does not match its schema. Never includes the value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::package) struct Mismatch {
+    /// The path, with the script's names: `zone.name`, `ports[0]`.
+    pub place: String,
+    /// The expected type.
+    pub wanted: &'static str,
+    /// The actual type, or `None` if the value is missing.
+    pub found: Option<&'static str>,
+}
+
+impl Mismatch {
+    /// Prepends a step to the path.
+    pub fn with_parent(mut self, step: &str) -> Self {
+        let gap = if self.place.is_empty() || self.place.starts_with('[') { "" } else { "." };
+        self.place = format!("{step}{gap}{}", self.place);
+        self
+    }
+}
+
+impl fmt::Display for Mismatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let place = if self.place.is_empty() { String::new() } else { format!("`{}` ", self.place) };
+        match self.found {
+            Some(found) => write!(f, "{place}must be {}, not {found}", self.wanted),
+            None => write!(f, "{place}is missing (expected {})", self.wanted),
+        }
+    }
+}
+
+/// How to treat a missing required field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::package) enum OnMissing {
+    /// Accept it as null.
+    UseNull,
+    /// Report a mismatch.
+    Report,
+}
+
+/// Converts attributes to a script object, including only the properties that `given` accepts.
+pub(in crate::package) fn script_object(
+    properties: &[Property],
+    object: &Value,
+    given: &dyn Fn(&Property) -> bool,
+) -> Value {
+    if !object.is_known() {
+        return Value::unknown(Type::Dynamic).with_marks(object.marks());
+    }
+    if object.is_null() {
+        return Value::null(Type::Dynamic);
+    }
+    let members = properties.iter().filter(|property| given(property)).filter_map(|property| {
+        let value = object.attribute(&property.terraform).filter(|value| !value.is_null());
+        match value {
+            Some(value) => Some((Arc::clone(&property.script), to_script(&property.shape, value))),
+            None if property.is_null_if_absent() => Some((Arc::clone(&property.script), Value::null(Type::Dynamic))),
+            None => None,
+        }
+    });
+    Value::object(members).with_marks(object.marks())
+}
+
+/// Converts an attribute value for a script.
+pub(in crate::package) fn to_script(shape: &Shape, value: &Value) -> Value {
+    match (shape, value.kind()) {
+        (_, ValueKind::Null(_)) => value.clone(),
+        (Shape::Object(properties), _) => script_object(properties, value, &|_| true),
+        (_, ValueKind::Unknown(..)) => value.clone(),
+        (Shape::List(element), _) if element.has_object() => {
+            let items = value.as_elements().unwrap_or_default().iter().map(|item| to_script(element, item));
+            Value::tuple(items.collect::<Vec<_>>()).with_marks(value.marks())
+        }
+        (Shape::Map(element), _) if element.has_object() => {
+            let entries = value.as_entries().into_iter().flatten();
+            let entries = entries.map(|(key, item)| (Arc::clone(key), to_script(element, item)));
+            Value::object(entries.collect::<Vec<_>>()).with_marks(value.marks())
+        }
+        _ => value.clone(),
+    }
+}
+
+/// Converts a script value to an attribute value. Invalid parts become null and are added to `mismatches`.
+pub(in crate::package) fn from_script(
+    shape: &Shape,
+    value: &Value,
+    missing: OnMissing,
+    mismatches: &mut Vec<Mismatch>,
+) -> Value {
+    let ty = shape.ty();
+    let mismatch = |mismatches: &mut Vec<Mismatch>| {
+        mismatches.push(Mismatch {
+            place: String::new(),
+            wanted: shape.display_name(),
+            found: Some(describe_kind(value)),
+        });
+        Value::null(shape.ty())
+    };
+    let converted = match (shape, value.kind()) {
+        (_, ValueKind::Null(_)) => Value::null(ty),
+        (_, ValueKind::Unknown(..)) => Value::unknown(ty),
+        (Shape::Dynamic { .. }, _)
+        | (Shape::String, ValueKind::String(_))
+        | (Shape::Bool, ValueKind::Bool(_))
+        | (Shape::Number { whole: false }, ValueKind::Number(_)) => return value.clone(),
+        (Shape::Number { whole: true }, ValueKind::Number(number)) if number.is_integer() => return value.clone(),
+        (Shape::List(element), ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items)) => {
+            let items = items.iter().enumerate().map(|(index, item)| {
+                convert_nested(&format!("[{index}]"), mismatches, |mismatches| {
+                    from_script(element, item, missing, mismatches)
+                })
+            });
+            Value::list(element.ty(), items.collect::<Vec<_>>())
+        }
+        (Shape::Map(element), ValueKind::Map(_, entries) | ValueKind::Object(entries)) => {
+            let entries = entries.iter().map(|(key, item)| {
+                let value = convert_nested(&format!("[{key:?}]"), mismatches, |mismatches| {
+                    from_script(element, item, missing, mismatches)
+                });
+                (Arc::clone(key), value)
+            });
+            Value::map(element.ty(), entries.collect::<Vec<_>>())
+        }
+        (Shape::Object(properties), ValueKind::Map(_, entries) | ValueKind::Object(entries)) => {
+            let members = properties.iter().map(|property| {
+                let value = entries.get(&property.script);
+                (Arc::clone(&property.terraform), convert_field(property, value, missing, mismatches))
+            });
+            Value::object(members.collect::<Vec<_>>())
+        }
+        _ => mismatch(mismatches),
+    };
+    converted.with_marks(value.marks())
+}
+
+/// Converts one field of a script object to an attribute value.
+pub(in crate::package) fn convert_field(
+    property: &Property,
+    value: Option<&Value>,
+    missing: OnMissing,
+    mismatches: &mut Vec<Mismatch>,
+) -> Value {
+    convert_nested(&property.script, mismatches, |mismatches| match value.filter(|value| !value.is_null()) {
+        Some(value) => from_script(&property.shape, value, missing, mismatches),
+        None => {
+            if missing == OnMissing::Report && property.required && !property.nullable && !property.facts.unreadable {
+                mismatches.push(Mismatch { place: String::new(), wanted: property.shape.display_name(), found: None });
+            }
+            Value::null(property.shape.ty())
+        }
+    })
+}
+
+/// Converts a nested value, and prefixes the paths of its mismatches with `step`.
+pub(in crate::package) fn convert_nested(
+    step: &str,
+    mismatches: &mut Vec<Mismatch>,
+    convert: impl FnOnce(&mut Vec<Mismatch>) -> Value,
+) -> Value {
+    let mut found = Vec::new();
+    let value = convert(&mut found);
+    mismatches.extend(found.into_iter().map(|mismatch| mismatch.with_parent(step)));
+    value
+}
+
+/// Fills in the defaults of omitted properties.
+pub(in crate::package) fn with_defaults(shape: &Shape, value: &Value) -> Value {
+    match (shape, value.kind()) {
+        (Shape::Object(properties), _) => object_with_defaults(properties, value),
+        (Shape::List(element), ValueKind::List(ty, items)) if element.has_object() => {
+            let items = items.iter().map(|item| with_defaults(element, item));
+            Value::list(ty.clone(), items.collect::<Vec<_>>()).with_marks(value.marks())
+        }
+        (Shape::Map(element), ValueKind::Map(ty, entries)) if element.has_object() => {
+            let entries = entries.iter().map(|(key, item)| (Arc::clone(key), with_defaults(element, item)));
+            Value::map(ty.clone(), entries.collect::<Vec<_>>()).with_marks(value.marks())
+        }
+        _ => value.clone(),
+    }
+}
+
+/// Like [`with_defaults`], for an object. A null or unknown object is unchanged.
+pub(in crate::package) fn object_with_defaults(properties: &[Property], object: &Value) -> Value {
+    if object.is_null() || !object.is_known() {
+        return object.clone();
+    }
+    properties.iter().fold(object.clone(), |object, property| {
+        let given = object.attribute(&property.terraform).filter(|value| !value.is_null());
+        let filled = match (given, &property.facts.default) {
+            (Some(given), _) => with_defaults(&property.shape, given),
+            (None, Some(default)) => default.clone(),
+            (None, None) => return object,
+        };
+        object.with_attribute(Arc::clone(&property.terraform), filled)
+    })
+}
+
+fn describe_kind(value: &Value) -> &'static str {
+    match value.kind() {
+        ValueKind::Null(_) => "null",
+        ValueKind::Unknown(..) => "unknown",
+        ValueKind::Bool(_) => "a boolean",
+        ValueKind::Number(number) if number.is_integer() => "a number",
+        ValueKind::Number(_) => "a fractional number",
+        ValueKind::String(_) => "a string",
+        ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Tuple(_) => "an array",
+        ValueKind::Map(..) | ValueKind::Object(_) => "an object",
+    }
+}

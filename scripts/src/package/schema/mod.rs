@@ -1,0 +1,59 @@
+//! From JSON Schema to attributes.
+//!
+//! ```text
+//! JSON Schema ─► flat ─► read ─► Shape ─► attributes   the Terraform schema, with annotations for Pulumi
+//!              $ref, allOf,         └───► convert      values between attributes and scripts
+//!              null
+//! ```
+
+mod attributes;
+mod convert;
+mod flat;
+mod paths;
+mod read;
+mod shape;
+#[cfg(test)]
+mod tests;
+
+pub(super) use attributes::{Role, attribute, markdown, without_computed};
+pub(super) use convert::{
+    Mismatch, OnMissing, convert_field, convert_nested, from_script, object_with_defaults, script_object, to_script,
+    with_defaults,
+};
+pub(super) use paths::{ResolvedPath, resolve_path};
+pub(super) use read::{read_object, read_value};
+pub(super) use shape::{Property, SchemaMetadata, Shape};
+
+use super::TypedError;
+use super::error::SchemaErrorKind;
+
+/// A location in a package's schemas, for errors.
+#[derive(Clone, Debug)]
+pub(super) struct SchemaLocation<'f> {
+    /// The script, or `denobridge.json`.
+    pub file: &'f str,
+    /// The description field, followed by property names.
+    pub path: String,
+}
+
+impl<'f> SchemaLocation<'f> {
+    /// The location of a top-level field.
+    pub fn new(file: &'f str, member: &str) -> Self {
+        Self { file, path: member.to_owned() }
+    }
+
+    /// The location of a nested property.
+    pub fn property(&self, name: &str) -> Self {
+        Self { file: self.file, path: format!("{}.{name}", self.path) }
+    }
+
+    /// The location of a collection's elements.
+    pub fn elements(&self) -> Self {
+        Self { file: self.file, path: format!("{}[]", self.path) }
+    }
+
+    /// An error at this location.
+    pub fn error(&self, fault: SchemaErrorKind) -> TypedError {
+        TypedError::Schema { file: self.file.to_owned(), place: self.path.clone(), fault }
+    }
+}

@@ -1,0 +1,60 @@
+//! Converts paths in script values to attribute paths.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Path, PathStep};
+
+use super::shape::{Property, Shape};
+
+/// A resolved attribute path.
+#[derive(Clone, Debug, Default)]
+pub(in crate::package) struct ResolvedPath<'p> {
+    pub path: Path,
+    /// The property at the path, if any.
+    pub property: Option<&'p Property>,
+    /// The type at the path, if known.
+    pub shape: Option<&'p Shape>,
+    /// Whether the value or one of its parents is sensitive.
+    pub sensitive: bool,
+}
+
+/// Resolves a script's field names and indexes.
+pub(in crate::package) fn resolve_path<'p>(properties: &'p [Property], steps: &[String]) -> ResolvedPath<'p> {
+    let Some((first, rest)) = steps.split_first() else { return ResolvedPath::default() };
+    let mut located = ResolvedPath::default();
+    enter_property(properties, first, &mut located);
+    for step in rest {
+        match located.shape {
+            Some(Shape::Object(properties)) => enter_property(properties, step, &mut located),
+            Some(Shape::List(element)) => {
+                located.path.push(step.parse().map_or_else(|_| key(step), PathStep::Index));
+                (located.property, located.shape) = (None, Some(&**element));
+            }
+            Some(Shape::Map(element)) => {
+                located.path.push(key(step));
+                (located.property, located.shape) = (None, Some(&**element));
+            }
+            _ => {
+                located.path.push(step.parse().map_or_else(|_| key(step), PathStep::Index));
+                (located.property, located.shape) = (None, None);
+            }
+        }
+    }
+    located
+}
+
+fn enter_property<'p>(properties: &'p [Property], name: &str, located: &mut ResolvedPath<'p>) {
+    match properties.iter().find(|property| *property.script == *name) {
+        Some(property) => {
+            located.path.push(PathStep::Attribute(Arc::clone(&property.terraform)));
+            located.sensitive |= property.facts.sensitive;
+            (located.property, located.shape) = (Some(property), Some(&property.shape));
+        }
+        // A field without an attribute is reported at its parent.
+        None => (located.property, located.shape) = (None, None),
+    }
+}
+
+fn key(name: &str) -> PathStep {
+    PathStep::Key(name.into())
+}

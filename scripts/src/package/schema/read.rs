@@ -1,0 +1,358 @@
+//! Reading JSON Schema.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::Type;
+use denobridge_sdk_gen::ElementType;
+use denobridge_sdk_gen::native::{self, Level};
+use serde_json::{Map, Value as Json};
+
+use super::flat::{Document, FlatSchema};
+use super::shape::{Property, SchemaMetadata, Shape};
+use super::{OnMissing, SchemaLocation, from_script, with_defaults};
+use crate::generic::values;
+use crate::package::TypedError;
+use crate::package::error::SchemaErrorKind;
+use crate::package::names::{camel_case, snake_case};
+use crate::package::rules::{ENVIRONMENT, UNREADABLE};
+use crate::package::sdk::EXACT_TYPES;
+
+/// Reads the properties of an object schema.
+pub(in crate::package) fn read_object(schema: &Json, place: &SchemaLocation<'_>) -> Result<Vec<Property>, TypedError> {
+    let reader = Reader { document: Document { root: schema } };
+    let flat = reader.document.flatten(schema, &[], place)?;
+    let is_object = flat.keywords.get("type").is_none_or(|name| name == "object") && !flat.recursive;
+    if !is_object || flat.keywords.contains_key("prefixItems") || flat.keywords.contains_key("items") {
+        return Err(place.error(SchemaErrorKind::NoObject));
+    }
+    reader.properties(&flat, place)
+}
+
+/// The structure of any schema, such as that of a parameter.
+pub(in crate::package) fn read_value(
+    schema: &Json,
+    place: &SchemaLocation<'_>,
+) -> Result<(Shape, SchemaMetadata, bool), TypedError> {
+    // A missing schema allows any value.
+    let schema = if schema.is_null() { &Json::Bool(true) } else { schema };
+    let part = Reader { document: Document { root: schema } }.value(schema, &[], place)?;
+    Ok((part.shape, part.facts, part.nullable))
+}
+
+struct Reader<'d> {
+    document: Document<'d>,
+}
+
+/// A parsed schema.
+struct ParsedSchema {
+    shape: Shape,
+    facts: SchemaMetadata,
+    nullable: bool,
+}
+
+impl ParsedSchema {
+    /// Records the SDK type of this element in the facts of its collection.
+    fn describe_element(&self, collection: &mut SchemaMetadata) {
+        collection.exact_types |= self.facts.exact_types;
+        collection.element = match &self.shape {
+            // Pulumi's unions cannot include null.
+            Shape::Dynamic { union_of } if !self.nullable => Some(ElementType::Union(union_of.clone())),
+            _ if !self.facts.allowed.is_empty() => Some(ElementType::Enum(self.facts.allowed.clone())),
+            _ => self.facts.element.clone(),
+        };
+    }
+}
+
+impl Reader<'_> {
+    fn properties(&self, flat: &FlatSchema, place: &SchemaLocation<'_>) -> Result<Vec<Property>, TypedError> {
+        let required: Vec<&str> = array(&flat.keywords, "required").iter().filter_map(Json::as_str).collect();
+        let mut names: BTreeMap<String, &String> = BTreeMap::new();
+        let mut properties = Vec::new();
+        for (script, schema) in object(&flat.keywords, "properties").into_iter().flatten() {
+            let place = place.property(script);
+            let terraform = snake_case(script).ok_or_else(|| place.error(SchemaErrorKind::Unnameable))?;
+            let ParsedSchema { shape, mut facts, nullable } = self.value(schema, &flat.followed, &place)?;
+            let shape = normalize_shape(shape, &mut facts);
+            facts.default = self.default(schema, flat, &shape, &place)?;
+            if let Some(other) = names.insert(terraform.clone(), script) {
+                let (other, name) = (other.clone(), terraform);
+                return Err(place.error(SchemaErrorKind::SameName { other, name }));
+            }
+            properties.push(Property {
+                pulumi: script.as_str().into(),
+                script: script.as_str().into(),
+                terraform: terraform.into(),
+                shape,
+                required: required.contains(&script.as_str()),
+                nullable,
+                facts,
+            });
+        }
+        Ok(properties)
+    }
+
+    fn default(
+        &self,
+        schema: &Json,
+        around: &FlatSchema,
+        shape: &Shape,
+        place: &SchemaLocation<'_>,
+    ) -> Result<Option<denobridge_core::cty::Value>, TypedError> {
+        let flat = self.document.flatten(schema, &around.followed, place)?;
+        let Some(default) = flat.keywords.get("default").filter(|default| !default.is_null()) else { return Ok(None) };
+        let wrong = |reason: String| place.error(SchemaErrorKind::Default(reason));
+        let value = values::from_json(default).map_err(|error| wrong(error.to_string()))?;
+        let mut mismatches = Vec::new();
+        let value = from_script(shape, &value, OnMissing::UseNull, &mut mismatches);
+        match mismatches.first() {
+            Some(mismatch) => Err(wrong(mismatch.to_string())),
+            None => Ok(Some(with_defaults(shape, &value))),
+        }
+    }
+
+    fn value(
+        &self,
+        schema: &Json,
+        followed: &[String],
+        place: &SchemaLocation<'_>,
+    ) -> Result<ParsedSchema, TypedError> {
+        let flat = self.document.flatten(schema, followed, place)?;
+        let mut facts = read_metadata(&flat.keywords);
+        if flat.recursive {
+            return Ok(ParsedSchema { shape: Shape::dynamic(), facts, nullable: flat.nullable });
+        }
+        let shape = match self.shape_from_values(&flat, &mut facts) {
+            Some(shape) => shape,
+            None => self.shape_from_type(&flat, &mut facts, place)?,
+        };
+        Ok(ParsedSchema { shape, facts, nullable: flat.nullable })
+    }
+
+    /// Derives the shape from `enum` or `const`.
+    fn shape_from_values(&self, flat: &FlatSchema, facts: &mut SchemaMetadata) -> Option<Shape> {
+        let values: Vec<&Json> = match flat.keywords.get("const") {
+            Some(value) => vec![value],
+            None => flat.keywords.get("enum")?.as_array()?.iter().collect(),
+        };
+        let mut shapes: Vec<Shape> = values.iter().map(|value| infer_shape(value)).collect();
+        let is_one = |shape: &Shape| shapes.iter().all(|other| other.ty() == shape.ty());
+        match shapes.first()? {
+            first @ (Shape::String | Shape::Number { .. }) if is_one(first) => {
+                let whole = flat.keywords.get("type").is_some_and(|name| name == "integer")
+                    || shapes.iter().all(|shape| matches!(shape, Shape::Number { whole: true }));
+                let shape = if first.ty() == Type::Number { Shape::Number { whole } } else { Shape::String };
+                facts.allowed = values.iter().filter_map(|value| values::from_json(value).ok()).collect();
+                facts.allowed.dedup();
+                Some(shape)
+            }
+            Shape::Bool if is_one(&Shape::Bool) => Some(Shape::Bool),
+            _ => Some(union(std::mem::take(&mut shapes))),
+        }
+    }
+
+    fn shape_from_type(
+        &self,
+        flat: &FlatSchema,
+        facts: &mut SchemaMetadata,
+        place: &SchemaLocation<'_>,
+    ) -> Result<Shape, TypedError> {
+        let keywords = &flat.keywords;
+        if let Some(Json::Array(types)) = keywords.get("type") {
+            let shapes =
+                types.iter().filter_map(Json::as_str).map(|name| shape_from_name(name).unwrap_or_else(Shape::dynamic));
+            return Ok(union(shapes.collect()));
+        }
+        let name = keywords.get("type").and_then(Json::as_str);
+        let is_described = keywords.contains_key("properties") || keywords.contains_key("items");
+        let branches = [array(keywords, "anyOf"), array(keywords, "oneOf")].concat();
+        // Next to an explicit type, alternatives only affect validation.
+        let decides = name.is_none_or(|name| name == "object") && !is_described;
+        if decides && !branches.is_empty() {
+            return self.alternatives(&branches, flat, facts, place);
+        }
+        match name {
+            Some("object") => self.object(flat, facts, place),
+            Some("array") => self.array(flat, facts, place),
+            Some(name) => Ok(shape_from_name(name).unwrap_or_else(Shape::dynamic)),
+            None if keywords.contains_key("properties") || keywords.contains_key("additionalProperties") => {
+                self.object(flat, facts, place)
+            }
+            None if keywords.contains_key("items") || keywords.contains_key("prefixItems") => {
+                self.array(flat, facts, place)
+            }
+            None => Ok(Shape::dynamic()),
+        }
+    }
+
+    /// One primitive type, if all alternatives are of it, and otherwise a union.
+    fn alternatives(
+        &self,
+        branches: &[Json],
+        flat: &FlatSchema,
+        facts: &mut SchemaMetadata,
+        place: &SchemaLocation<'_>,
+    ) -> Result<Shape, TypedError> {
+        let parts = branches
+            .iter()
+            .filter(|branch| **branch != Json::Bool(false))
+            .map(|branch| self.value(branch, &flat.followed, place))
+            .collect::<Result<Vec<_>, _>>()?;
+        facts.sensitive |= parts.iter().any(|part| part.facts.sensitive || part.shape.has_sensitive());
+        let closed = parts.iter().all(|part| !part.facts.allowed.is_empty());
+        let allowed: Vec<_> = parts.iter().flat_map(|part| part.facts.allowed.clone()).collect();
+        let shape = union(parts.into_iter().map(|part| part.shape).collect());
+        if closed && matches!(shape, Shape::String | Shape::Number { .. }) {
+            facts.allowed = allowed;
+        }
+        Ok(shape)
+    }
+
+    fn object(
+        &self,
+        flat: &FlatSchema,
+        facts: &mut SchemaMetadata,
+        place: &SchemaLocation<'_>,
+    ) -> Result<Shape, TypedError> {
+        if object(&flat.keywords, "properties").is_some_and(|properties| !properties.is_empty()) {
+            let properties = self.properties(flat, place)?.into_iter();
+            let properties =
+                properties.map(|property| Property { pulumi: nested_pulumi_name(&property.script), ..property });
+            return Ok(Shape::Object(properties.collect()));
+        }
+        let anything = || Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] };
+        match flat.keywords.get("additionalProperties") {
+            Some(schema @ Json::Object(_)) => {
+                let element = self.value(schema, &flat.followed, &place.elements())?;
+                facts.sensitive |= element.facts.sensitive;
+                element.describe_element(facts);
+                Ok(Shape::Map(Box::new(element.shape)))
+            }
+            _ => Ok(anything()),
+        }
+    }
+
+    fn array(
+        &self,
+        flat: &FlatSchema,
+        facts: &mut SchemaMetadata,
+        place: &SchemaLocation<'_>,
+    ) -> Result<Shape, TypedError> {
+        let items = flat.keywords.get("items").filter(|_| !flat.keywords.contains_key("prefixItems"));
+        match items {
+            Some(schema @ (Json::Object(_) | Json::Bool(true))) => {
+                let element = self.value(schema, &flat.followed, &place.elements())?;
+                facts.sensitive |= element.facts.sensitive;
+                element.describe_element(facts);
+                Ok(Shape::List(Box::new(element.shape)))
+            }
+            _ => {
+                let parts = array(&flat.keywords, "prefixItems");
+                for part in parts {
+                    facts.sensitive |= self.value(part, &flat.followed, &place.elements())?.facts.sensitive;
+                }
+                Ok(Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] })
+            }
+        }
+    }
+}
+
+/// Terraform supports neither dynamic values in collections nor nested attributes in collections of collections. Such
+/// an attribute becomes dynamic and keeps the script's field names.
+fn normalize_shape(shape: Shape, facts: &mut SchemaMetadata) -> Shape {
+    let (Shape::List(element) | Shape::Map(element)) = &shape else { return shape };
+    if (matches!(**element, Shape::Object(_)) || !element.has_object()) && !element.has_dynamic() {
+        return shape;
+    }
+    facts.sensitive |= shape.has_sensitive();
+    Shape::Dynamic { union_of: vec![shape.verbatim_type()] }
+}
+
+/// One shape for alternatives: a primitive where all are of that type, and otherwise a union of their types.
+fn union(shapes: Vec<Shape>) -> Shape {
+    let first = shapes.first().map(Shape::ty);
+    let is_one = first.is_some_and(|first| first.is_primitive() && shapes.iter().all(|shape| shape.ty() == first));
+    match shapes.first() {
+        Some(Shape::Number { .. }) if is_one => {
+            Shape::Number { whole: shapes.iter().all(|shape| matches!(shape, Shape::Number { whole: true })) }
+        }
+        Some(first) if is_one => first.clone(),
+        _ => {
+            let mut union_of: Vec<Type> = Vec::new();
+            for shape in &shapes {
+                let types = match shape {
+                    // One unconstrained alternative makes the union unconstrained.
+                    Shape::Dynamic { union_of } if union_of.is_empty() => return Shape::dynamic(),
+                    Shape::Dynamic { union_of } => union_of.clone(),
+                    other => vec![other.verbatim_type()],
+                };
+                for ty in types {
+                    if !union_of.contains(&ty) {
+                        union_of.push(ty);
+                    }
+                }
+            }
+            Shape::Dynamic { union_of }
+        }
+    }
+}
+
+/// The shape of a bare type name.
+fn shape_from_name(name: &str) -> Option<Shape> {
+    Some(match name {
+        "string" => Shape::String,
+        "boolean" => Shape::Bool,
+        "number" => Shape::Number { whole: false },
+        "integer" => Shape::Number { whole: true },
+        "object" => Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] },
+        "array" => Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] },
+        _ => return None,
+    })
+}
+
+fn infer_shape(value: &Json) -> Shape {
+    match value {
+        Json::String(_) => Shape::String,
+        Json::Bool(_) => Shape::Bool,
+        Json::Number(number) => Shape::Number { whole: number.is_i64() || number.is_u64() },
+        Json::Array(_) => Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] },
+        Json::Object(_) => Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] },
+        Json::Null => Shape::dynamic(),
+    }
+}
+
+fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
+    let text = |name: &str| keywords.get(name).and_then(Json::as_str).filter(|text| !text.is_empty());
+    let flag = |name: &str| keywords.get(name).and_then(Json::as_bool).unwrap_or(false);
+    let deprecation = text("x-deprecated").map(str::to_owned);
+    let is_deprecated = flag("deprecated") || flag("x-deprecated");
+    SchemaMetadata {
+        description: text("description").or_else(|| text("title")).map(str::to_owned),
+        deprecation: deprecation.or_else(|| is_deprecated.then(String::new)),
+        sensitive: flag("x-sensitive"),
+        replaces: flag("x-replaces"),
+        unreadable: flag(UNREADABLE),
+        variable: text(ENVIRONMENT).map(str::to_owned),
+        autonamed: flag("x-autonamed"),
+        default: None,
+        allowed: Vec::new(),
+        element: None,
+        exact_types: flag(EXACT_TYPES),
+    }
+}
+
+/// The Pulumi name of a nested property. The component decides top-level names.
+fn nested_pulumi_name(script: &str) -> Arc<str> {
+    if native::is_property_name(Level::Nested, script) {
+        return script.into();
+    }
+    format!("{}Value", camel_case(&snake_case(script).unwrap_or_default())).into()
+}
+
+fn array<'k>(keywords: &'k Map<String, Json>, name: &str) -> &'k [Json] {
+    keywords.get(name).and_then(Json::as_array).map(Vec::as_slice).unwrap_or_default()
+}
+
+fn object<'k>(keywords: &'k Map<String, Json>, name: &str) -> Option<&'k Map<String, Json>> {
+    keywords.get(name).and_then(Json::as_object)
+}

@@ -1,0 +1,199 @@
+//! A parsed schema: the structure of values and the metadata of each property.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_sdk_gen::ElementType;
+
+use crate::package::names::pascal_case;
+
+/// The structure of values.
+#[derive(Clone, Debug, PartialEq)]
+pub(in crate::package) enum Shape {
+    /// A string.
+    String,
+    /// A boolean.
+    Bool,
+    /// A number.
+    Number {
+        /// Whether it must be an integer.
+        whole: bool,
+    },
+    /// An array of one kind of element.
+    List(Box<Shape>),
+    /// An object with arbitrary keys.
+    Map(Box<Shape>),
+    /// An object with declared properties.
+    Object(Arc<[Property]>),
+    /// A dynamic value, for types that Terraform cannot express. Its fields are not renamed.
+    Dynamic {
+        /// The types that it may have; empty for any.
+        union_of: Vec<Type>,
+    },
+}
+
+/// A property of an object.
+#[derive(Clone, Debug, PartialEq)]
+pub(in crate::package) struct Property {
+    /// Its name in scripts.
+    pub script: Arc<str>,
+    /// Its name in Terraform.
+    pub terraform: Arc<str>,
+    /// Its name in Pulumi: the script's name, unless that is invalid there.
+    pub pulumi: Arc<str>,
+    pub shape: Shape,
+    /// The schema requires the property.
+    pub required: bool,
+    /// The schema allows null.
+    pub nullable: bool,
+    pub facts: SchemaMetadata,
+}
+
+/// The metadata of a schema.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(in crate::package) struct SchemaMetadata {
+    /// A description in Markdown.
+    pub description: Option<String>,
+    /// `Some` when deprecated; the text may be empty.
+    pub deprecation: Option<String>,
+    pub sensitive: bool,
+    /// Whether a change replaces the object.
+    pub replaces: bool,
+    /// Whether `read` cannot return the value.
+    pub unreadable: bool,
+    /// The environment variable that supplies an omitted provider setting.
+    pub variable: Option<String>,
+    /// Whether Pulumi auto-generates a name if the value is omitted.
+    pub autonamed: bool,
+    /// The default value, with Terraform's names.
+    pub default: Option<Value>,
+    /// The only values that it may have; empty for any.
+    pub allowed: Vec<Value>,
+    /// The innermost element type of an array or map, if it is an enum or a union.
+    pub element: Option<ElementType>,
+    /// Whether SDKs use exact element types here and in nested properties.
+    pub exact_types: bool,
+}
+
+impl Property {
+    /// The script's name for this property if it is sensitive, or else those of the sensitive properties inside it.
+    pub fn sensitive_names(&self) -> Vec<Arc<str>> {
+        let mut shape = &self.shape;
+        while let Shape::List(element) | Shape::Map(element) = shape {
+            shape = element;
+        }
+        match shape {
+            _ if self.facts.sensitive => vec![Arc::clone(&self.script)],
+            Shape::Object(properties) => properties.iter().flat_map(Self::sensitive_names).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Prefixes the Terraform name of a top-level property whose name is reserved.
+    pub fn prefix_in_terraform(&mut self, words: &str) {
+        self.terraform = format!("{words}_{}", self.terraform.trim_start_matches('_')).into();
+    }
+
+    /// Prefixes the Pulumi name.
+    pub fn prefix_in_pulumi(&mut self, words: &str) {
+        self.pulumi = format!("{words}{}", pascal_case(&self.script)).into();
+    }
+
+    /// Whether the configuration must set the property.
+    pub fn is_required_in_config(&self) -> bool {
+        self.required && !self.nullable && self.facts.default.is_none()
+    }
+
+    /// Whether an omitted value is sent as null, because the schema requires the field.
+    pub fn is_null_if_absent(&self) -> bool {
+        self.required && self.nullable
+    }
+}
+
+impl Shape {
+    /// An unconstrained dynamic value.
+    pub fn dynamic() -> Self {
+        Self::Dynamic { union_of: Vec::new() }
+    }
+
+    /// The type of its values.
+    pub fn ty(&self) -> Type {
+        match self {
+            Self::String => Type::String,
+            Self::Bool => Type::Bool,
+            Self::Number { .. } => Type::Number,
+            Self::List(element) => Type::list(element.ty()),
+            Self::Map(element) => Type::map(element.ty()),
+            Self::Object(properties) => object_type(properties),
+            Self::Dynamic { .. } => Type::Dynamic,
+        }
+    }
+
+    /// The type without renamed fields, for use in a union.
+    pub fn verbatim_type(&self) -> Type {
+        match self {
+            Self::List(element) => Type::list(element.verbatim_type()),
+            Self::Map(element) => Type::map(element.verbatim_type()),
+            // Validation checks the fields.
+            Self::Object(_) => Type::map(Type::Dynamic),
+            other => other.ty(),
+        }
+    }
+
+    /// Whether any part is dynamic.
+    pub fn has_dynamic(&self) -> bool {
+        self.any(&|shape| matches!(shape, Self::Dynamic { .. }))
+    }
+
+    /// Whether any part is an object with declared properties.
+    pub fn has_object(&self) -> bool {
+        self.any(&|shape| matches!(shape, Self::Object(_)))
+    }
+
+    fn any(&self, wanted: &dyn Fn(&Self) -> bool) -> bool {
+        wanted(self)
+            || match self {
+                Self::List(element) | Self::Map(element) => element.any(wanted),
+                Self::Object(properties) => properties.iter().any(|property| property.shape.any(wanted)),
+                _ => false,
+            }
+    }
+
+    /// Whether any part is sensitive.
+    pub fn has_sensitive(&self) -> bool {
+        match self {
+            Self::List(element) | Self::Map(element) => element.has_sensitive(),
+            Self::Object(properties) => {
+                properties.iter().any(|property| property.facts.sensitive || property.shape.has_sensitive())
+            }
+            _ => false,
+        }
+    }
+
+    /// The properties of an object, or of the objects that it holds.
+    pub fn properties(&self) -> Option<&Arc<[Property]>> {
+        match self {
+            Self::Object(properties) => Some(properties),
+            Self::List(element) | Self::Map(element) => element.properties(),
+            _ => None,
+        }
+    }
+
+    /// The type's name in messages, such as `a number`.
+    pub fn display_name(&self) -> &'static str {
+        match self {
+            Self::String => "a string",
+            Self::Bool => "a boolean",
+            Self::Number { whole: true } => "an integer",
+            Self::Number { whole: false } => "a number",
+            Self::List(_) => "an array",
+            Self::Map(_) | Self::Object(_) => "an object",
+            Self::Dynamic { .. } => "anything",
+        }
+    }
+}
+
+/// The type of objects with these properties.
+fn object_type(properties: &[Property]) -> Type {
+    Type::object(properties.iter().map(|property| (Arc::clone(&property.terraform), property.shape.ty())))
+}

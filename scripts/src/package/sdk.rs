@@ -1,0 +1,134 @@
+//! Generates the Pulumi package of a script package, including the types that its Terraform schema cannot express.
+
+use denobridge_core::schema::ProviderSchema;
+use denobridge_registry::{Environment, local_candidates};
+use denobridge_sdk_gen::{
+    Collection, ElementStyle, Package, PackageOptions, Refinements, SchemaError, generate_refined,
+};
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::component::ComponentName;
+use super::folder::Manifest;
+use super::rules::CREATE_FIRST;
+use super::schema::{Property, SchemaLocation, read_object};
+use super::{ScriptPackage, TypedError, component_names, type_prefix};
+
+/// The schema keyword that opts in to exact element types. Nested properties inherit it.
+pub(super) const EXACT_TYPES: &str = "x-exact-types";
+
+/// The package's metadata for its Pulumi schema.
+///
+/// # Errors
+/// The package or a component has an invalid name.
+pub fn package_options(package: &ScriptPackage, manifest: &Manifest) -> Result<PackageOptions, TypedError> {
+    let manifest = manifest.clone();
+    Ok(PackageOptions {
+        name: package.name.clone(),
+        version: package.version.clone(),
+        type_prefix: Some(type_prefix(package)?),
+        description: manifest.description,
+        homepage: manifest.homepage,
+        license: manifest.license,
+        repository: manifest.repository,
+        publisher: manifest.publisher,
+        component_names: component_names(package)?,
+        primitive_results_in_objects: true,
+        ..PackageOptions::default()
+    })
+}
+
+/// The programs that a Pulumi schema must stay compatible with.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Target {
+    /// An existing SDK whose parameter has no target.
+    #[default]
+    Legacy,
+    /// Every language, including .NET and Java.
+    Portable,
+    /// Go, Python, YAML and TypeScript.
+    Standard,
+    /// Go and Python only.
+    GoOrPython,
+    /// TypeScript and JavaScript only.
+    Nodejs,
+}
+
+impl Target {
+    /// The target for the Pulumi project in the working directory.
+    pub fn from_project(environment: &Environment) -> Self {
+        let mut files = ["Pulumi.yaml", "Pulumi.yml"].into_iter().flat_map(|name| local_candidates(name, environment));
+        Self::from_project_file(&files.find_map(|file| std::fs::read_to_string(file).ok()).unwrap_or_default())
+    }
+
+    /// Searches the `runtime` entry, which is a name or a mapping that contains the name.
+    fn from_project_file(yaml: &str) -> Self {
+        let mut lines = yaml.lines().skip_while(|line| !line.starts_with("runtime:"));
+        let entry = lines.next().into_iter().chain(lines.take_while(|line| !line.starts_with(char::is_alphabetic)));
+        let code = entry.filter_map(|line| line.split('#').next());
+        let target = code.flat_map(|line| line.split([' ', ',', '{', '}', '"', '\''])).find_map(|word| match word {
+            "dotnet" | "java" => Some(Self::Portable),
+            "go" | "python" => Some(Self::GoOrPython),
+            "nodejs" | "bun" => Some(Self::Nodejs),
+            _ => None,
+        });
+        target.unwrap_or(Self::Standard)
+    }
+}
+
+/// Generates the package. `schema` is the schema of the package's provider, so the scripts are known to be valid.
+pub fn generate(
+    package: &ScriptPackage,
+    schema: &ProviderSchema,
+    options: &PackageOptions,
+    target: Target,
+) -> Result<Package, SchemaError> {
+    let prefix = options.type_prefix.as_deref().unwrap_or(&options.name);
+    let mut refinements = Refinements::default();
+    refinements.style = match target {
+        Target::Legacy => ElementStyle::Plain,
+        Target::Portable => ElementStyle::Constants,
+        Target::Standard => ElementStyle::OpenInputs,
+        Target::GoOrPython | Target::Nodejs => ElementStyle::Open,
+    };
+    refinements.named_object_arguments = target == Target::Nodejs;
+    refinements.provider = collections(&[&package.config]);
+    for script in &package.scripts {
+        let description = &script.description;
+        let Ok(name) = ComponentName::new(&script.file, description, prefix) else { continue };
+        let inputs = collections(&[&description.props, &description.write_only_props]);
+        refinements.components.insert((name.kind, name.terraform.clone()), inputs);
+        if description.props.as_ref().is_some_and(|props| props[CREATE_FIRST] == true) {
+            refinements.create_first.insert(name.terraform.clone());
+        }
+        if description.list.is_some() {
+            refinements.components.insert((name.list().kind, name.terraform), collections(&[&description.list]));
+        }
+    }
+    generate_refined(schema, options, &refinements)
+}
+
+fn collections(schemas: &[&Option<Json>]) -> Vec<Collection> {
+    let mut found = Vec::new();
+    for schema in schemas.iter().copied().flatten() {
+        let properties = read_object(schema, &SchemaLocation::new("", "")).unwrap_or_default();
+        find_collections(&properties, &[], schema[EXACT_TYPES] == true, &mut found);
+    }
+    found
+}
+
+fn find_collections(properties: &[Property], parent: &[String], exact: bool, found: &mut Vec<Collection>) {
+    for property in properties {
+        let path = [parent, &[property.script.to_string()]].concat();
+        let exact = exact || property.facts.exact_types;
+        if let Some(nested) = property.shape.properties() {
+            find_collections(nested, &path, exact, found);
+        } else if let Some(element) = property.facts.element.clone() {
+            found.push(Collection { path, element, exact });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

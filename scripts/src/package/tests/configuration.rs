@@ -1,0 +1,122 @@
+//! The provider's configuration.
+
+use denobridge_core::cty::{Type, Value};
+use serde_json::{Value as Json, json};
+
+use super::{PackageFixture, value};
+use denobridge_test_support::deno;
+
+fn description() -> Json {
+    json!({ "kind": "resource", "props": { "properties": { "name": { "type": "string" } } } })
+}
+
+fn config() -> Json {
+    json!({
+        "properties": {
+            "endPoint": { "type": "string", "format": "uri" },
+            "token": { "type": "string", "x-sensitive": true },
+            "retries": { "type": "integer", "default": 3 },
+            "version": { "type": "string" },
+        },
+        "required": ["endPoint", "retries"],
+    })
+}
+
+#[tokio::test]
+async fn scripts_receive_plain_and_sensitive_config() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
+    package.config = Some(config());
+    let given =
+        json!({ "end_point": "https://a.example", "token": "t", "infra_version": "2", "permissions": { "all": true } });
+    let stage = PackageFixture::unconfigured(folder, &package).await;
+    stage.set_responses(
+        &json!({ "health": { "result": { "ok": true, "configure": true } }, "configure": { "result": {} } }),
+    );
+    let diagnostics = stage.configure(&given).await;
+    assert!(diagnostics.is_empty(), "{diagnostics:#?}");
+    stage.apply_ok(&json!({ "name": "a" }), None).await;
+    let told = r#"configure {"config":{"endPoint":"https://a.example","retries":3,"version":"2"},"sensitiveConfig":{"token":"t"}}"#;
+    assert!(stage.take_calls().iter().any(|call| call == told));
+}
+
+#[tokio::test]
+async fn reports_errors_at_attribute() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
+    package.config = Some(config());
+    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let said = stage
+        .configure(
+            &json!({ "end_point": "nowhere", "deno": { "transport": "pigeon" }, "permissions": { "all": true } }),
+        )
+        .await;
+    let told: Vec<String> = said.iter().map(|said| format!("[{}] {}", said.attribute, said.summary)).collect();
+    assert_eq!(told, ["[end_point] Invalid attribute value", "[deno.transport] Unknown transport"]);
+}
+
+#[tokio::test]
+async fn denies_ungranted_permission_with_hint() {
+    let folder = tempfile::tempdir().unwrap();
+    let package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
+    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let read = format!("read={}", stage.folder.path().display());
+    let warnings = stage.configure(&json!({ "permissions": { "allow": [read] } })).await;
+    insta::assert_snapshot!(stage.render_diagnostics(&warnings), @r#"
+    warning at []: Requested permissions not granted
+    Package infra requests permissions that the provider configuration does not grant:
+      - bucket.ts: write=FOLDER
+
+    hint: grant the permissions in the provider configuration:
+      Terraform, in provider "infra": permissions = { allow = ["read=FOLDER", "write=FOLDER"] }
+      Pulumi: pulumi config set infra:permissions '{"allow":["read=FOLDER","write=FOLDER"]}'
+    "#);
+    let (_, said) = stage.plan(&stage.config(&json!({ "name": "a" })), None).await;
+    let said = stage.render_diagnostics(&said);
+    assert!(said.contains("Package infra requests this permission for bucket.ts, but it is not granted."), "{said}");
+    assert!(said.starts_with("error at []"), "there is no attribute for it: {said}");
+}
+
+#[tokio::test]
+async fn denies_unrequested_permissions() {
+    let folder = tempfile::tempdir().unwrap();
+    let asks = vec![format!("read={}", folder.path().display())];
+    let package = PackageFixture::package(&folder, &asks, description());
+    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let warnings = stage.configure(&json!({ "permissions": { "all": true, "allow": ["write"] } })).await;
+    assert!(warnings.is_empty(), "{warnings:#?}");
+    let (_, said) = stage.plan(&stage.config(&json!({ "name": "a" })), None).await;
+    let said = stage.render_diagnostics(&said);
+    assert!(said.contains("Package infra does not request this permission, so it cannot be granted."), "{said}");
+}
+
+#[tokio::test]
+async fn unknown_grants_skip_script_calls() {
+    let folder = tempfile::tempdir().unwrap();
+    let package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
+    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let allow = Value::unknown(Type::list(Type::String));
+    let given = value(&json!({ "deno": { "deno_binary_path": deno() } }))
+        .with_attribute("permissions", Value::object([("allow", allow)]));
+    let step = stage.host.configure(&given).await;
+    assert!(step.report.diagnostics.is_empty(), "{:#?}", step.report.diagnostics);
+    stage.plan_ok(&stage.config(&json!({ "name": "a" })), None).await;
+    assert!(stage.take_calls().is_empty());
+}
+
+#[tokio::test]
+async fn network_request_follows_setting() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut package = PackageFixture::package(&folder, &["net={endPoint}".to_owned()], description());
+    package.config = Some(config());
+    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let configure = async |allow: &str| {
+        let given = json!({ "end_point": "https://a.example/api", "permissions": { "allow": [allow] } });
+        stage.render_diagnostics(&stage.configure(&given).await)
+    };
+    assert!(configure("read").await.contains("bucket.ts: net=a.example:443\n"));
+    assert_eq!(configure("net={endPoint}").await, "");
+    assert!(configure("net={other}").await.contains("does not declare"));
+    package.config = None;
+    assert!(super::build_provider(&package).err().unwrap().to_string().contains("requires a string setting"));
+}

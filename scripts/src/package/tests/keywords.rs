@@ -1,0 +1,208 @@
+//! Plans and refreshes under `x-replaces`, `x-computed`, `x-stable` and `x-equality`.
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::Action;
+use denobridge_framework::host::ResourceState;
+use serde_json::{Value as Json, json};
+
+use super::{PackageFixture, package, script, state_json};
+use crate::package::schema_warnings;
+
+pub(super) fn object(properties: Json) -> Json {
+    json!({ "type": "object", "properties": properties })
+}
+
+fn array(items: Json) -> Json {
+    json!({ "type": "array", "items": items })
+}
+
+fn union(branch: Json) -> Json {
+    json!({ "anyOf": [{ "type": "boolean" }, branch] })
+}
+
+/// A resource with the props `note` and `value`.
+pub(super) async fn resource_fixture(value: Json, state: Json) -> PackageFixture {
+    let props = object(json!({ "note": { "type": "string" }, "value": value }));
+    let stage = PackageFixture::new(json!({ "kind": "resource", "props": props, "state": object(state) })).await;
+    stage.set_remote_object(&json!({}), &json!({}));
+    stage
+}
+
+impl PackageFixture {
+    /// The server's object from now on.
+    pub(super) fn set_remote_object(&self, props: &Json, state: &Json) {
+        let result = json!({ "result": { "id": "x", "props": props, "state": state } });
+        self.set_responses(
+            &json!({ "create": result, "read": result, "update": result, "modifyPlan": { "result": {} } }),
+        );
+    }
+
+    pub(super) async fn planned_action(&self, config: &Json, prior: &ResourceState) -> Action {
+        self.plan_ok(&self.config(config), Some(prior)).await.action
+    }
+
+    pub(super) async fn refresh_ok(&self, state: &ResourceState) -> ResourceState {
+        let (state, diagnostics) = self.refresh(state).await;
+        assert!(!diagnostics.has_errors(), "{diagnostics:#?}");
+        state.unwrap()
+    }
+
+    /// The parameters of the last call of a method.
+    pub(super) fn last_params(&self, method: &str) -> Json {
+        let calls = self.take_calls();
+        serde_json::from_str(calls.iter().rev().find_map(|call| call.strip_prefix(method)).unwrap()).unwrap()
+    }
+}
+
+/// Ways to nest an object schema, and to nest a value of it.
+type Nesting = (fn(Json) -> Json, fn(Json) -> Json);
+pub(super) const NESTINGS: [Nesting; 6] = [
+    (|schema| schema, |value| value),
+    (|schema| object(json!({ "list": array(schema) })), |value| json!({ "list": [value] })),
+    (|schema| json!({ "type": "object", "additionalProperties": schema }), |value| json!({ "key": value })),
+    (|schema| array(array(schema)), |value| json!([[value]])),
+    (|schema| json!({ "type": "array", "prefixItems": [{ "type": "number" }, schema] }), |value| json!([1, value])),
+    (union, |value| value),
+];
+
+#[tokio::test]
+async fn server_chosen_value_replaces_only_when_reconfigured() {
+    let zone = json!({ "type": "string", "x-replaces": true, "x-computed": true });
+    for (nest_schema, nest) in NESTINGS {
+        let schema = nest_schema(object(json!({ "zone": zone, "size": { "type": "number" } })));
+        let stage = resource_fixture(schema.clone(), json!({})).await;
+        let props = |value| json!({ "value": nest(value) });
+        stage.set_remote_object(&props(json!({ "size": 1, "zone": "a" })), &json!({}));
+        let created = stage.apply_ok(&props(json!({ "size": 1 })), None).await;
+        assert_eq!(state_json(&stage.refresh_ok(&created).await), state_json(&created), "{schema}");
+        for (value, expected) in [
+            (json!({ "size": 1 }), Action::NoOp),
+            (json!({ "size": 1, "zone": "a" }), Action::NoOp),
+            (json!({ "size": 2 }), Action::Update),
+            (json!({ "size": 1, "zone": "b" }), Action::Replace),
+        ] {
+            assert_eq!(stage.planned_action(&props(value.clone()), &created).await, expected, "{value} in {schema}");
+        }
+        let unknown = stage.config(&json!({}));
+        let ty = unknown.attribute("value").unwrap().ty();
+        let unknown = unknown.with_attribute("value", Value::unknown(ty));
+        assert_eq!(stage.plan_ok(&unknown, Some(&created)).await.action, Action::Replace, "{schema}");
+    }
+}
+
+#[tokio::test]
+async fn reads_unrecorded_value_before_replacing() {
+    for (nest_schema, nest) in NESTINGS {
+        let schema = nest_schema(object(json!({ "zone": { "type": "string", "x-replaces": true } })));
+        let stage = resource_fixture(schema.clone(), json!({})).await;
+        let props = |value| json!({ "value": nest(value) });
+        stage.set_remote_object(&props(json!({ "zone": "a" })), &json!({}));
+        let state = stage.refresh_ok(&stage.apply_ok(&props(json!({})), None).await).await;
+        assert_eq!(stage.planned_action(&props(json!({})), &state).await, Action::NoOp, "{schema}");
+        assert_eq!(stage.planned_action(&props(json!({ "zone": "a" })), &state).await, Action::Update, "{schema}");
+        assert_eq!(stage.planned_action(&props(json!({ "zone": "b" })), &state).await, Action::Replace, "{schema}");
+    }
+}
+
+#[tokio::test]
+async fn replaces_respects_union_branches_and_recursion() {
+    let branch = |kind: &str, replaces: bool| {
+        let child = json!({ "$ref": "#/properties/value" });
+        object(
+            json!({ "kind": { "const": kind }, "size": { "type": "number", "x-replaces": replaces }, "child": child }),
+        )
+    };
+    let stage =
+        resource_fixture(json!({ "oneOf": [branch("fixed", true), branch("elastic", false)] }), json!({})).await;
+    let tree = |outer: i64, inner: i64| json!({ "value": { "kind": "elastic", "size": outer, "child": { "kind": "fixed", "size": inner } } });
+    let state = stage.apply_ok(&tree(1, 1), None).await;
+    assert_eq!(stage.planned_action(&tree(2, 1), &state).await, Action::Update);
+    assert_eq!(stage.planned_action(&tree(1, 2), &state).await, Action::Replace);
+}
+
+#[tokio::test]
+async fn equal_values_cause_no_diff() {
+    let names =
+        json!({ "type": "array", "items": { "type": "string" }, "x-equality": ["unordered", "case-insensitive"] });
+    let tags = json!({ "type": "array", "items": { "type": "string" }, "x-equality": "empty-is-absent" });
+    for (nest_schema, nest) in NESTINGS {
+        let schema = nest_schema(object(
+            json!({ "names": names, "tags": tags, "tier": { "type": "string", "default": "free" } }),
+        ));
+        let stage = resource_fixture(schema.clone(), json!({})).await;
+        let config = json!({ "value": nest(json!({ "names": ["B", "a"] })) });
+        let created = stage.apply_ok(&config, None).await;
+        stage.set_remote_object(
+            &json!({ "value": nest(json!({ "names": ["a", "b"], "tags": [], "tier": "free" })) }),
+            &json!({}),
+        );
+        assert_eq!(state_json(&stage.refresh_ok(&created).await), state_json(&created), "{schema}");
+        let respelt = json!({ "value": nest(json!({ "names": ["A", "b"] })) });
+        assert_eq!(stage.planned_action(&respelt, &created).await, Action::NoOp, "{schema}");
+        stage.set_remote_object(&json!({ "value": nest(json!({ "names": ["a", "a"] })) }), &json!({}));
+        assert_eq!(stage.planned_action(&config, &stage.refresh_ok(&created).await).await, Action::Update, "{schema}");
+    }
+}
+
+#[tokio::test]
+async fn equality_function_decides_replacement() {
+    let schema = json!({ "type": "string", "x-replaces": true, "x-equality": { "function": "size" } });
+    let stage = resource_fixture(schema, json!({})).await;
+    let state = stage.apply_ok(&json!({ "value": "1Gi" }), None).await;
+    for (is_equal, expected) in [(true, Action::NoOp), (false, Action::Replace)] {
+        stage.set_responses(&json!({ "evaluate": { "result": { "results": [is_equal] } } }));
+        assert_eq!(stage.planned_action(&json!({ "value": "1024Mi" }), &state).await, expected);
+        assert_eq!(
+            stage.last_params("evaluate"),
+            json!({ "calls": [{ "function": "size", "arguments": ["1Gi", "1024Mi"] }] })
+        );
+    }
+}
+
+#[tokio::test]
+async fn only_stable_and_planned_outputs_are_known() {
+    let string = json!({ "type": "string" });
+    let links = object(json!({ "web": { "type": "string", "x-stable": true }, "etag": string, "slug": string }));
+    let stage = resource_fixture(string.clone(), json!({ "links": links })).await;
+    stage.set_remote_object(&json!({}), &json!({ "links": { "web": "w", "etag": "1", "slug": "s" } }));
+    let state = stage.apply_ok(&json!({}), None).await;
+    stage.set_responses(&json!({ "modifyPlan": { "result": { "plannedState": { "links": { "slug": "t" } } } } }));
+    let config = stage.config(&json!({ "note": "new" }));
+    let expected = [("web", Value::string("w")), ("etag", Value::unknown(Type::String)), ("slug", Value::string("t"))];
+    assert_eq!(stage.plan_ok(&config, Some(&state)).await.after.attribute("links"), Some(&Value::object(expected)));
+
+    stage.set_remote_object(&json!({}), &json!({ "links": { "web": "moved" } }));
+    let (state, diagnostics) = stage.apply(&config, Some(&state)).await;
+    assert!(stage.render_diagnostics(&diagnostics).contains("returned a different `links.web`"), "{diagnostics:#?}");
+    assert_eq!(state_json(&state.unwrap())["links"]["web"], "moved");
+}
+
+#[tokio::test]
+async fn typed_null_change_skips_script() {
+    let stage = resource_fixture(union(json!({ "type": "string" })), json!({})).await;
+    let typed = |ty| stage.config(&json!({})).with_attribute("value", Value::null(ty));
+    let state = stage.refresh_ok(&stage.apply(&typed(Type::String), None).await.0.unwrap()).await;
+    assert_eq!(stage.plan_ok(&typed(Type::String), Some(&state)).await.action, Action::NoOp);
+    stage.take_calls();
+    assert!(stage.apply(&typed(Type::Bool), Some(&state)).await.1.is_empty());
+    assert_eq!(stage.take_calls(), Vec::<String>::new());
+}
+
+#[test]
+fn suggests_fixes_only_for_misspelt_keywords() {
+    let props = object(json!({
+        "secret": { "type": "string", "x-secret": true, "x-go-name": "Secret", "default": { "x-replace": 1 } },
+        "disks": array(union(json!({ "x-replace": true, "x-stable": "yes", "x-equality": ["json", "set"] }))),
+    }));
+    let package = package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]);
+    insta::assert_snapshot!(schema_warnings(&package).join("\n"), @r#"
+    vm.ts: `x-secret` on `props.secret` has no effect.
+    hint: did you mean `x-sensitive`?
+    vm.ts: `x-replace` on `props.disks[]` has no effect.
+    hint: did you mean `x-replaces`?
+    vm.ts: `x-stable` on `props.disks[]` has no effect.
+    hint: its value must be `true` or `false`
+    vm.ts: `x-equality` on `props.disks[]` has no effect.
+    hint: "set" is not an equality rule; use "case-insensitive", "empty-is-absent", "json", "timestamp", "unordered" or a function
+    "#);
+}

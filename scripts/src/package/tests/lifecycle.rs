@@ -1,0 +1,234 @@
+//! The life of an object.
+
+use denobridge_core::planning::Action;
+use serde_json::{Value as Json, json};
+
+use super::{PackageFixture, state_json};
+
+fn bucket() -> Json {
+    json!({
+        "kind": "resource",
+        "props": {
+            "type": "object",
+            "properties": {
+                "bucketName": { "type": "string", "x-replaces": true },
+                "maxSize": { "type": "integer", "minimum": 1, "default": 10 },
+                "class": { "enum": ["hot", "cold"] },
+                "owner": { "type": ["string", "null"] },
+                "rules": {
+                    "type": "array",
+                    "items": {
+                        "type": "object",
+                        "properties": { "fromPort": { "type": "integer", "maximum": 65535 }, "note": { "type": "string" } },
+                        "required": ["fromPort"],
+                    },
+                },
+                "source": { "anyOf": [{ "type": "string" }, { "type": "object", "properties": { "gitUrl": { "type": "string" } }, "required": ["gitUrl"] }] },
+                "region": { "type": "string" },
+            },
+            "required": ["bucketName", "owner", "maxSize"],
+        },
+        "state": {
+            "type": "object",
+            "properties": { "etag": { "type": "string" }, "region": { "type": "string" }, "sizes": { "type": "array", "items": { "type": "number" } } },
+            "required": ["etag", "region"],
+        },
+        "sensitiveState": { "type": "object", "properties": { "accessKey": { "type": "string" } } },
+        "writeOnlyProps": { "type": "object", "properties": { "masterPassword": { "type": "string", "minLength": 3 } } },
+    })
+}
+
+fn create_response() -> Json {
+    json!({ "result": {
+        "id": "b-1",
+        "state": { "etag": "e1", "region": "eu", "sizes": [1, 2.5] },
+        "sensitiveState": { "accessKey": "canary-key" },
+    } })
+}
+
+#[tokio::test]
+async fn full_lifecycle_with_typed_attributes() {
+    let stage = PackageFixture::new(bucket()).await;
+    stage.set_responses(&json!({ "create": create_response() }));
+    let given = json!({
+        "bucket_name": "a", "class": "hot", "rules": [{ "from_port": 80 }, { "from_port": 443, "note": "tls" }],
+        "source": { "gitUrl": "x" }, "master_password": "canary-password",
+    });
+    let state = stage.apply_ok(&given, None).await;
+    assert_eq!(
+        state_json(&state),
+        json!({
+            "access_key": "canary-key", "bucket_name": "a", "class": "hot", "etag": "e1", "id": "b-1", "max_size": 10,
+            "region": "eu", "rules": [{ "from_port": 80, "note": null }, { "from_port": 443, "note": "tls" }], "sizes": [1, 2.5],
+            "source": { "gitUrl": "x" }, "write_only_props_version": 1,
+        })
+    );
+    let props = r#"{"bucketName":"a","class":"hot","maxSize":10,"owner":null,"rules":[{"fromPort":80},{"fromPort":443,"note":"tls"}],"source":{"gitUrl":"x"}}"#;
+    assert_eq!(
+        stage.take_calls().last().unwrap(),
+        &format!(r#"create {{"props":{props},"writeOnlyProps":{{"masterPassword":"canary-password"}}}}"#)
+    );
+    let (read, diagnostics) = stage.refresh(&state).await;
+    assert!(diagnostics.is_empty(), "{diagnostics:#?}");
+    assert_eq!(read.as_ref().map(|read| &read.value), Some(&state.value));
+    let sent = stage.take_calls().remove(0);
+    assert!(sent.contains(&format!(r#""props":{props}"#)), "what was not given is not sent: {sent}");
+    assert!(sent.contains(r#""state":{"etag":"e1","region":"eu","sizes":[1,2.5]}"#), "{sent}");
+    assert!(sent.contains(r#""sensitiveState":{"accessKey":"canary-key"}"#), "{sent}");
+    assert_eq!(stage.plan_ok(&stage.config(&given), read.as_ref()).await.action, Action::NoOp);
+    stage.take_calls();
+
+    let mut changed = given.clone();
+    changed["class"] = json!("cold");
+    stage.set_responses(&json!({ "update": { "result": { "state": { "etag": "e2", "region": "us" } } } }));
+    let state = stage.apply_ok(&changed, read.as_ref()).await;
+    assert_eq!((&state_json(&state)["etag"], &state_json(&state)["region"]), (&json!("e2"), &json!("us")));
+    let sent = stage.take_calls().pop().unwrap();
+    assert!(sent.contains(&format!(r#""currentProps":{props}"#)) && sent.contains(r#""class":"cold""#), "{sent}");
+
+    let mut renamed = changed.clone();
+    renamed["bucket_name"] = json!("b");
+    assert_eq!(stage.plan_ok(&stage.config(&renamed), Some(&state)).await.action, Action::Replace);
+    stage.take_calls();
+    let left = stage.resource().destroy(&state).await;
+    assert!(left.value.is_none() && left.report.diagnostics.is_empty());
+    assert!(stage.take_calls().pop().unwrap().starts_with(r#"delete {"id":"b-1","#));
+}
+
+#[tokio::test]
+async fn write_only_change_triggers_update() {
+    let stage = PackageFixture::new(bucket()).await;
+    stage.set_responses(
+        &json!({ "create": create_response(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
+    );
+    let state = stage.apply_ok(&json!({ "bucket_name": "a", "master_password": "one-1" }), None).await;
+    let config = stage.config(&json!({ "bucket_name": "a", "master_password": "one-1" }));
+    assert_eq!(stage.plan_ok(&config, Some(&state)).await.action, Action::NoOp);
+    let state = stage.apply_ok(&json!({ "bucket_name": "a", "master_password": "two-2" }), Some(&state)).await;
+    assert_eq!(state_json(&state)["write_only_props_version"], json!(2));
+    assert!(stage.take_calls().pop().unwrap().contains(r#""nextWriteOnlyProps":{"masterPassword":"two-2"}"#));
+    assert!(!format!("{state:?}").contains("two-2"));
+}
+
+#[tokio::test]
+async fn server_chosen_prop_is_not_sent_back() {
+    let stage = PackageFixture::new(bucket()).await;
+    stage.set_responses(
+        &json!({ "create": create_response(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
+    );
+    let state = stage.apply_ok(&json!({ "bucket_name": "a" }), None).await;
+    assert_eq!(state_json(&state)["region"], json!("eu"));
+    stage.take_calls();
+    let state = stage.apply_ok(&json!({ "bucket_name": "a", "class": "hot" }), Some(&state)).await;
+    let sent = stage.take_calls().pop().unwrap();
+    assert!(sent.contains(r#""nextProps":{"bucketName":"a","class":"hot","maxSize":10,"owner":null}"#), "{sent}");
+    assert!(sent.contains(r#""currentProps":{"bucketName":"a","maxSize":10,"owner":null}"#), "{sent}");
+    // Given by the program, it is the program's, whatever the script answers.
+    let state = stage.apply_ok(&json!({ "bucket_name": "a", "region": "us" }), Some(&state)).await;
+    assert_eq!(state_json(&state)["region"], json!("us"));
+    assert!(
+        stage
+            .take_calls()
+            .pop()
+            .unwrap()
+            .contains(r#""nextProps":{"bucketName":"a","maxSize":10,"owner":null,"region":"us"}"#)
+    );
+    let (state, _) = stage.refresh(&state).await;
+    assert_eq!(state_json(&state.unwrap())["region"], json!("us"));
+}
+
+#[tokio::test]
+async fn invalid_response_fails_but_stores_object() {
+    let stage = PackageFixture::new(bucket()).await;
+    stage.set_responses(
+        &json!({ "create": { "result": { "id": "b-1", "state": { "region": 5, "etag": "e", "extra": 1 } } } }),
+    );
+    let (state, diagnostics) = stage.apply(&stage.config(&json!({ "bucket_name": "a" })), None).await;
+    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    error at []: The response does not match the schema
+    The response of script bucket.ts to "create" does not match its schema: `state.region` must be a string, not a number.
+
+    The object was stored without the invalid values.
+
+    hint: correct the returned value or the schema
+    ---
+    warning at []: Undeclared response fields ignored
+    Script bucket.ts returned fields from "create" that its schema does not declare: `state.extra`. They are not stored.
+
+    hint: add the fields to the schema, or remove them from the response
+    "#);
+    let state = state.unwrap();
+    assert!(state.tainted);
+    assert_eq!((&state_json(&state)["id"], &state_json(&state)["etag"]), (&json!("b-1"), &json!("e")));
+}
+
+#[tokio::test]
+async fn reports_missing_state_fields() {
+    let stage = PackageFixture::new(bucket()).await;
+    stage.set_responses(&json!({ "create": create_response() }));
+    let state = stage.apply_ok(&json!({ "bucket_name": "a" }), None).await;
+    stage.set_responses(
+        &json!({ "read": { "result": { "props": { "bucketName": "a" }, "state": { "region": "eu" } } } }),
+    );
+    let (kept, diagnostics) = stage.refresh(&state).await;
+    assert!(
+        stage.render_diagnostics(&diagnostics).contains("`state.etag` is missing (expected a string)."),
+        "{diagnostics:#?}"
+    );
+    assert_eq!(state_json(&kept.unwrap())["etag"], "e1");
+}
+
+#[tokio::test]
+async fn detects_drift_and_deletion() {
+    let stage = PackageFixture::new(bucket()).await;
+    stage.set_responses(&json!({ "create": create_response() }));
+    let given = json!({ "bucket_name": "a", "class": "hot" });
+    let state = stage.apply_ok(&given, None).await;
+    let found = json!({ "props": { "bucketName": "a", "class": "cold", "maxSize": 10 }, "state": { "etag": "e9", "region": "eu" } });
+    stage.set_responses(&json!({ "read": { "result": found } }));
+    let (read, diagnostics) = stage.refresh(&state).await;
+    assert!(diagnostics.is_empty(), "{diagnostics:#?}");
+    let read = read.unwrap();
+    assert_eq!((&state_json(&read)["class"], &state_json(&read)["etag"]), (&json!("cold"), &json!("e9")));
+    assert_eq!(stage.plan_ok(&stage.config(&given), Some(&read)).await.action, Action::Update);
+    stage.set_responses(&json!({ "read": { "result": { "exists": false } } }));
+    assert!(stage.refresh(&read).await.0.is_none());
+}
+
+#[tokio::test]
+async fn imports_by_id() {
+    let stage = PackageFixture::new(bucket()).await;
+    let found = json!({ "props": { "bucketName": "a", "maxSize": 10 }, "state": { "etag": "e1", "region": "eu" } });
+    stage.set_responses(&json!({ "read": { "result": found } }));
+    let step = stage.resource().import("b-1").await;
+    assert!(!step.report.failed(), "{:#?}", step.report.diagnostics);
+    let state = step.value.unwrap();
+    assert_eq!(
+        state_json(&state),
+        json!({ "bucket_name": "a", "etag": "e1", "id": "b-1", "max_size": 10, "region": "eu" })
+    );
+    assert_eq!(stage.take_calls(), [r#"read {"id":"b-1","props":null,"state":null,"sensitiveState":null}"#]);
+    assert_eq!(stage.plan_ok(&stage.config(&json!({ "bucket_name": "a" })), Some(&state)).await.action, Action::NoOp);
+    stage.set_responses(&json!({}));
+    stage.refresh(&state).await;
+    assert!(
+        stage.take_calls()[0].contains(r#""props":{"bucketName":"a","maxSize":10,"owner":null}"#),
+        "the region is the script's"
+    );
+}
+
+#[tokio::test]
+async fn redacts_secrets_in_diagnostics() {
+    let stage = PackageFixture::new(bucket()).await;
+    let message = "leaks canary-password and canary-key";
+    stage.set_responses(
+        &json!({ "create": create_response(), "delete": { "error": { "code": 1, "message": message } } }),
+    );
+    let state = stage.apply_ok(&json!({ "bucket_name": "a", "master_password": "canary-password" }), None).await;
+    let said = stage.resource().destroy(&state).await.report.diagnostics;
+    assert!(said.has_errors() && !stage.render_diagnostics(&said).contains("canary-key"), "{said:#?}");
+    stage.set_responses(&json!({ "create": { "error": { "code": 1, "message": message } } }));
+    let config = stage.config(&json!({ "bucket_name": "a", "master_password": "canary-password" }));
+    let (_, said) = stage.apply(&config, None).await;
+    assert!(said.has_errors() && !stage.render_diagnostics(&said).contains("canary-password"), "{said:#?}");
+}

@@ -1,0 +1,131 @@
+//! Keeps the types of broken and deleted scripts in a Terraform provider's schema.
+//!
+//! Terraform never calls a provider about a type that is missing from the schema. It rejects the whole configuration, or
+//! reports "a bug in Terraform" if only the state has the type. With the last known schema in place, other resources keep
+//! working, and calls for the affected ones fail with the real cause.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use denobridge_core::provider::{self as messages, Layer, Layered};
+use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
+use denobridge_sdk_gen::ComponentKind;
+
+use super::folder::SkippedFiles;
+use super::{Kind, PackageScript, ScriptPackage, TypedError, component_names, provider};
+use crate::generic::{Runtime, ScriptedOptions};
+
+type Key = (ComponentKind, String);
+
+/// The `earlier` scripts whose types `package` lacks and Terraform may still need: resources and skipped files.
+pub fn placeholders(
+    package: &ScriptPackage,
+    earlier: Vec<PackageScript>,
+    skipped: &SkippedFiles,
+) -> Vec<PackageScript> {
+    let current = component_names(package).unwrap_or_default();
+    let is_needed = |script: &PackageScript| {
+        (script.description.kind == Kind::Resource || skipped.contains_key(&script.file))
+            && keys(package, script).iter().all(|key| !current.contains_key(key))
+    };
+    earlier.into_iter().filter(is_needed).collect()
+}
+
+fn keys(package: &ScriptPackage, script: &PackageScript) -> Vec<Key> {
+    component_names(&package.with_scripts([script])).unwrap_or_default().into_keys().collect()
+}
+
+/// The provider of `package`, extended by the types of `placeholders`.
+pub fn guarded_provider(
+    package: &ScriptPackage,
+    placeholders: &[PackageScript],
+    skipped: &SkippedFiles,
+    runtime: Runtime,
+) -> Result<Arc<dyn Provider>, TypedError> {
+    let mut extended = package.clone();
+    let mut errors = BTreeMap::new();
+    for script in placeholders {
+        for key in keys(package, script) {
+            let error = unavailable_error(&key.1, &script.file, skipped);
+            errors.insert(key, error);
+        }
+        let mut placeholder = PackageScript { asks: Vec::new(), ..script.clone() };
+        if !skipped.contains_key(&script.file) {
+            // The file may define another type by now, and must not share its permissions with the placeholder.
+            placeholder.file = format!("removed/{}", script.file);
+            placeholder.location.push_str(".removed");
+            placeholder.description.list = None;
+        }
+        extended.scripts.push(placeholder);
+    }
+    let warnings = skipped.iter().map(|(file, reason)| Diagnostic::warning(format!("Skipping {file}"), reason));
+    let inner = provider(&extended, ScriptedOptions { runtime, deno: None })?;
+    Ok(Arc::new(Layered(Guard { inner, errors, warnings: warnings.collect() })))
+}
+
+fn unavailable_error(type_name: &str, file: &str, skipped: &SkippedFiles) -> Diagnostic {
+    match skipped.get(file) {
+        Some(reason) => Diagnostic::error(
+            format!("The script for {type_name} cannot be loaded"),
+            format!("{reason}\n\nhint: fix {file}. Until then, use -target to manage other resources."),
+        ),
+        None => Diagnostic::error(
+            format!("The script for {type_name} was removed"),
+            format!(
+                "The package no longer defines {type_name}, which came from {file}.\n\nhint: restore {file} or select a \
+                 release that has it, and destroy its resources before removing it. To stop managing an object without \
+                 deleting it, run `terraform state rm ADDRESS`."
+            ),
+        ),
+    }
+}
+
+/// Rejects the calls that would run a placeholder's script.
+struct Guard {
+    inner: Arc<dyn Provider>,
+    errors: BTreeMap<Key, Diagnostic>,
+    warnings: Diagnostics,
+}
+
+/// Each row lists a method, the kind of component, and the request fields to return so that the state stays unchanged.
+macro_rules! guard {
+    ($($method:ident($request:ident) -> $response:ident, $kind:ident { $($to:ident: $from:ident),* };)*) => {
+        #[async_trait]
+        impl Layer for Guard {
+            fn inner(&self) -> &dyn Provider {
+                &*self.inner
+            }
+
+            async fn configure_provider(
+                &self,
+                call: &Call,
+                request: messages::ConfigureProviderRequest,
+            ) -> Result<messages::ConfigureProviderResponse, CallError> {
+                let mut response = self.inner.configure_provider(call, request).await?;
+                response.diagnostics.extend(self.warnings.clone());
+                Ok(response)
+            }
+
+            $(async fn $method(&self, call: &Call, request: messages::$request) -> Result<messages::$response, CallError> {
+                let Some(error) = self.errors.get(&(ComponentKind::$kind, request.type_name.to_string())) else {
+                    return self.inner.$method(call, request).await;
+                };
+                Ok(messages::$response { diagnostics: error.clone().into(), $($to: request.$from,)* ..Default::default() })
+            })*
+        }
+    };
+}
+
+guard! {
+    read_resource(ReadResourceRequest) -> ReadResourceResponse,
+        Resource { new_state: current_state, private: private, new_identity: current_identity };
+    plan_resource_change(PlanResourceChangeRequest) -> PlanResourceChangeResponse,
+        Resource { planned_state: prior_state };
+    apply_resource_change(ApplyResourceChangeRequest) -> ApplyResourceChangeResponse,
+        Resource { new_state: prior_state, private: planned_private, new_identity: planned_identity };
+    import_resource_state(ImportResourceStateRequest) -> ImportResourceStateResponse, Resource {};
+    read_data_source(ReadDataSourceRequest) -> ReadDataSourceResponse, DataSource {};
+    open_ephemeral_resource(OpenEphemeralResourceRequest) -> OpenEphemeralResourceResponse, EphemeralResource {};
+    plan_action(PlanActionRequest) -> PlanActionResponse, Action {};
+}

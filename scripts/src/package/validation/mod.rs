@@ -1,0 +1,173 @@
+//! Validates constraints that Terraform's types cannot express, such as patterns, ranges and unions. This happens
+//! before any script runs. Errors point to the attribute and never include its value.
+
+mod alternatives;
+mod messages;
+#[cfg(test)]
+mod tests;
+
+use std::collections::HashSet;
+
+use denobridge_core::cty::{Path, Value};
+use denobridge_core::matching::PathSet;
+use denobridge_core::{Diagnostic, Diagnostics};
+use jsonschema::error::ValidationErrorKind;
+use jsonschema::{ValidationError, Validator};
+use serde_json::{Value as Json, json};
+
+use super::TypedError;
+use super::error::SchemaErrorKind;
+use super::schema::{Property, ResolvedPath, SchemaLocation, Shape, resolve_path};
+use crate::generic::values;
+
+/// Validates an object against a schema.
+pub(super) struct Checker {
+    validator: Validator,
+    schema: Json,
+    properties: Vec<Property>,
+}
+
+/// A constraint violation.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Violation {
+    pub path: Path,
+    /// The text that follows the attribute name, such as `must be at least 1`.
+    pub rule: String,
+}
+
+impl Violation {
+    /// Converts to a diagnostic. Terraform only locates an attribute and its direct elements.
+    pub fn diagnostic(&self) -> Diagnostic {
+        let what = match self.path.is_root() {
+            true => "The configuration".to_owned(),
+            false => format!("`{}`", self.path),
+        };
+        let detail = format!("{what} {}.", self.rule);
+        Diagnostic::error("Invalid attribute value", detail).at(crate::generic::truncate_path(&self.path))
+    }
+}
+
+impl Checker {
+    /// `properties` are those that were read from the schema.
+    pub fn new(schema: &Json, properties: &[Property], place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
+        let options = jsonschema::options().with_draft(jsonschema::Draft::Draft202012).should_validate_formats(true);
+        let validator = options
+            .should_ignore_unknown_formats(true)
+            .build(schema)
+            .map_err(|error| place.error(SchemaErrorKind::Invalid(messages::invalid_schema(&error))))?;
+        Ok(Self { validator, schema: schema.clone(), properties: properties.to_vec() })
+    }
+
+    /// Validates a script's input, skipping constraints that depend on unknown values.
+    pub fn check(&self, value: &Value) -> Vec<Violation> {
+        let nothing = Value::object::<&str>([]);
+        let value = if value.is_null() { &nothing } else { value };
+        let (instance, unknown) = values::to_json_with_unknowns(value, "");
+        let unknown: Vec<Vec<String>> = unknown.iter().map(|path| path.iter().skip(1).map(step).collect()).collect();
+        let unknown = unknown.iter().map(Vec::as_slice).collect();
+        let mut problems = Vec::new();
+        for error in self.validator.iter_errors(&instance) {
+            self.add(&error, &unknown, &mut problems);
+        }
+        let mut seen = HashSet::new();
+        problems.retain(|problem| seen.insert(problem.clone()));
+        problems
+    }
+
+    fn add(&self, error: &ValidationError<'_>, unknown: &PathSet<'_, String>, problems: &mut Vec<Violation>) {
+        let steps = error_path(error);
+        if unknown.overlaps(&steps) {
+            return;
+        }
+        let located = resolve_path(&self.properties, &steps);
+        if is_already_reported(error.kind(), &located, &self.properties, steps.is_empty()) {
+            return;
+        }
+        if let Some(branch) = alternatives::intended_branch_errors(error) {
+            return branch.iter().for_each(|error| self.add(error, unknown, problems));
+        }
+        let rule = messages::describe_violation(error, &self.schema, located.sensitive);
+        problems.push(Violation { path: located.path, rule });
+    }
+}
+
+/// Validates a single value, such as a function argument.
+pub(super) struct ValueChecker(Checker);
+
+impl ValueChecker {
+    /// Wraps the schema as the only property of an object.
+    pub fn new(schema: &Json, place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
+        let mut whole = json!({ "type": "object", "properties": { VALUE: schema } });
+        // References start from the root of the document.
+        if let (Some(members), Some(inner)) = (whole.as_object_mut(), schema.as_object()) {
+            for name in ["$defs", "definitions"] {
+                if let Some(definitions) = inner.get(name) {
+                    members.insert(name.to_owned(), definitions.clone());
+                }
+            }
+        }
+        Ok(Self(Checker::new(&whole, &[], place)?))
+    }
+
+    /// Returns the path and constraint of each violation.
+    pub fn check(&self, value: &Value) -> Vec<String> {
+        let whole = Value::object([(VALUE, value.clone())]);
+        let (instance, _) = values::to_json_with_unknowns(&whole, "");
+        let said = self.0.validator.iter_errors(&instance).map(|error| {
+            let place =
+                error_path(&error).iter().skip(1).fold(String::new(), |place, step| match step.parse::<usize>() {
+                    Ok(index) => format!("{place}[{index}]"),
+                    Err(_) => format!("{place}.{step}"),
+                });
+            let place = place.trim_start_matches('.');
+            let rule = messages::describe_violation(&error, &self.0.schema, false);
+            if place.is_empty() { rule } else { format!("`{place}` {rule}") }
+        });
+        said.collect()
+    }
+}
+
+/// The name of the wrapping property.
+const VALUE: &str = "value";
+
+/// All problems as diagnostics.
+pub(super) fn diagnostics(problems: &[Violation]) -> Diagnostics {
+    problems.iter().map(Violation::diagnostic).collect()
+}
+
+/// The path of the invalid value.
+fn error_path(error: &ValidationError<'_>) -> Vec<String> {
+    let pointer = error.instance_path().as_str();
+    pointer.split('/').skip(1).map(|step| step.replace("~1", "/").replace("~0", "~")).collect()
+}
+
+fn step(step: &Json) -> String {
+    step.as_str().map_or_else(|| step.to_string(), str::to_owned)
+}
+
+/// Whether Terraform or the framework already reports this error from the attribute's type or annotations.
+fn is_already_reported(
+    kind: &ValidationErrorKind,
+    located: &ResolvedPath<'_>,
+    root: &[Property],
+    is_root: bool,
+) -> bool {
+    match kind {
+        ValidationErrorKind::Required { property } => {
+            let properties = match located.shape {
+                Some(Shape::Object(properties)) => properties,
+                None if is_root => root,
+                _ => return false,
+            };
+            let name = property.as_str().unwrap_or_default();
+            properties.iter().any(|property| *property.script == *name && property.is_required_in_config())
+        }
+        ValidationErrorKind::Enum { .. }
+        | ValidationErrorKind::Constant { .. }
+        | ValidationErrorKind::AnyOf { .. }
+        | ValidationErrorKind::OneOfNotValid { .. } => {
+            located.property.is_some_and(|property| !property.facts.allowed.is_empty())
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,234 @@
+//! The JSON parameter stored in SDKs, with the Go plugin's format and field order.
+//!
+//! ```json
+//! {"remote":{"url":"registry.opentofu.org/hashicorp/random","version":"3.6.3","hashes":["zh:…"]},"includes":["random_pet"]}
+//! {"local":{"path":"./terraform-provider-mine"}}
+//! ```
+//!
+//! `hashes`, `platforms`, `modules`, `repairs`, `replacementOrder` and `refreshBeforeUpdate` are denobridge extensions,
+//! which the Go plugin ignores.
+
+use denobridge_registry::{PackageHash, Platform};
+use denobridge_sdk_gen::{Repair, Repairs};
+use serde::{Deserialize, Serialize};
+
+use super::{PackageRequest, PackageView, ProviderSpec};
+use crate::lifecycle_flags::LifecycleFlags;
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Value {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    remote: Option<Remote>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    local: Option<Local>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    includes: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    excludes: Vec<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    provider_name: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    modules: bool,
+    /// The enabled repairs. Absent means all except `identifiers`, so that existing SDKs keep their property names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    repairs: Option<Vec<String>>,
+    #[serde(flatten)]
+    lifecycle: LifecycleFlags,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Remote {
+    #[serde(default)]
+    url: String,
+    #[serde(default)]
+    version: String,
+    /// Strings, so that hash schemes added by later versions can be ignored.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    hashes: Vec<String>,
+    /// The platforms that `hashes` covers. Absent if a registry supplied the hashes, and in SDKs that predate this field.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    platforms: Vec<String>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Local {
+    #[serde(default)]
+    path: String,
+}
+
+/// A stored reference to a provider.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum ProviderRecord {
+    /// From a registry or a mirror.
+    Remote {
+        /// The fully qualified address.
+        address: String,
+        /// The version.
+        version: String,
+        /// The package checksums.
+        hashes: Vec<PackageHash>,
+        /// The platforms that the checksums cover, unless they cover all.
+        platforms: Vec<Platform>,
+    },
+    /// A local executable.
+    Local {
+        /// The path, relative to the project if possible.
+        path: String,
+    },
+}
+
+/// Serializes the parameter for a resolved provider.
+pub(super) fn write(record: &ProviderRecord, view: &PackageView) -> Vec<u8> {
+    let (remote, local) = match record {
+        ProviderRecord::Remote { address, version, hashes, platforms } => {
+            let hashes = hashes.iter().map(ToString::to_string).collect();
+            let platforms = platforms.iter().map(ToString::to_string).collect();
+            (Some(Remote { url: address.clone(), version: version.clone(), hashes, platforms }), None)
+        }
+        ProviderRecord::Local { path } => (None, Some(Local { path: path.clone() })),
+    };
+    let value = Value {
+        remote,
+        local,
+        includes: view.includes.clone(),
+        excludes: view.excludes.clone(),
+        provider_name: view.package.clone().unwrap_or_default(),
+        modules: view.modules,
+        repairs: (view.repairs != Repairs::all()).then(|| view.repairs.names().map(str::to_owned).collect()),
+        lifecycle: view.lifecycle,
+    };
+    // Serializing structs of strings cannot fail.
+    serde_json::to_vec(&value).unwrap_or_default()
+}
+
+/// Parses and validates a stored parameter.
+pub(super) fn read(parameter: &[u8]) -> Result<PackageRequest, String> {
+    let value: Value = serde_json::from_slice(parameter).map_err(|error| format!("failed to parse JSON: {error}"))?;
+    let given = |text: &str, name: &str| match text {
+        "" => Err(format!("{name:?} is empty")),
+        _ => Ok(()),
+    };
+    let provider = match (value.remote, value.local) {
+        (Some(remote), None) => {
+            given(&remote.url, "remote.url")?;
+            given(&remote.version, "remote.version")?;
+            let hashes = remote.hashes.iter().filter_map(|hash| hash.parse().ok()).collect();
+            let platform = |name: &String| Platform::parse(name).ok_or_else(|| format!("invalid platform {name:?}"));
+            let platforms = remote.platforms.iter().map(platform).collect::<Result<_, _>>()?;
+            ProviderSpec::Remote { address: remote.url, versions: remote.version, hashes, platforms }
+        }
+        (None, Some(local)) => {
+            given(&local.path, "local.path")?;
+            ProviderSpec::Local { path: local.path }
+        }
+        (Some(_), Some(_)) => return Err("\"remote\" and \"local\" are mutually exclusive".to_owned()),
+        (None, None) => return Err("either \"remote\" or \"local\" is required".to_owned()),
+    };
+    let repairs = value.repairs.map_or_else(|| Ok(Repairs::all()), |names| parse_repairs(&names))?;
+    let view = PackageView {
+        includes: value.includes,
+        excludes: value.excludes,
+        package: Some(value.provider_name).filter(|name| !name.is_empty()),
+        modules: value.modules,
+        repairs,
+        lifecycle: value.lifecycle,
+    };
+    Ok(PackageRequest { provider, view })
+}
+
+/// Parses repair names and rejects unknown ones.
+pub(super) fn parse_repairs(names: &[String]) -> Result<Repairs, String> {
+    let named = |name: &String| {
+        let known = Repair::ALL.into_iter().find(|repair| repair.name() == name);
+        known.ok_or_else(|| {
+            let all: Vec<_> = Repairs::all().with_identifiers(true).names().collect();
+            format!("unknown repair {name:?}; expected one of: {}", all.join(", "))
+        })
+    };
+    let (identifiers, others): (Vec<_>, Vec<_>) = names.iter().partition(|name| *name == Repairs::IDENTIFIERS);
+    let repairs: Repairs = others.into_iter().map(named).collect::<Result<_, _>>()?;
+    Ok(repairs.with_identifiers(!identifiers.is_empty()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn text(record: &ProviderRecord, view: &PackageView) -> String {
+        String::from_utf8(write(record, view)).unwrap()
+    }
+
+    fn remote(hashes: &[&str]) -> ProviderRecord {
+        ProviderRecord::Remote {
+            address: "registry.opentofu.org/hashicorp/random".to_owned(),
+            version: "3.3.0".to_owned(),
+            hashes: hashes.iter().map(|hash| hash.parse().unwrap()).collect(),
+            platforms: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn format_extends_go_plugin_format() {
+        let local = ProviderRecord::Local { path: "./bin/terraform-provider-x".to_owned() };
+        let zip = format!("zh:{}", "0a".repeat(32));
+        let view = PackageView {
+            includes: vec!["x_b".to_owned(), "x_a".to_owned()],
+            excludes: vec!["x_c".to_owned()],
+            package: Some("other".to_owned()),
+            repairs: Repairs::from_iter([Repair::Tuples]),
+            ..PackageView::default()
+        };
+        let written = [
+            text(&remote(&[]), &PackageView::default()),
+            text(&local, &PackageView::default()),
+            text(&remote(&[&zip]), &view),
+            text(&local, &PackageView { repairs: Repairs::none(), ..PackageView::default() }),
+        ];
+        insta::assert_snapshot!(written.join("\n"), @r#"
+        {"remote":{"url":"registry.opentofu.org/hashicorp/random","version":"3.3.0"}}
+        {"local":{"path":"./bin/terraform-provider-x"}}
+        {"remote":{"url":"registry.opentofu.org/hashicorp/random","version":"3.3.0","hashes":["zh:0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a"]},"includes":["x_b","x_a"],"excludes":["x_c"],"providerName":"other","repairs":["tuples"]}
+        {"local":{"path":"./bin/terraform-provider-x"},"repairs":[]}
+        "#);
+        let read = read(&write(&remote(&[&zip]), &view)).unwrap();
+        assert_eq!(read.view, view);
+        let hashes = vec![zip.parse().unwrap()];
+        let (address, versions) = ("registry.opentofu.org/hashicorp/random".to_owned(), "3.3.0".to_owned());
+        assert_eq!(read.provider, ProviderSpec::Remote { address, versions, hashes, platforms: Vec::new() });
+    }
+
+    #[test]
+    fn identifier_repair_is_opt_in() {
+        assert!(!read(br#"{"local":{"path":"x"}}"#).unwrap().view.repairs.has_identifiers());
+        let view = PackageView { repairs: Repairs::all().with_identifiers(true), ..PackageView::default() };
+        assert_eq!(read(&write(&remote(&[]), &view)).unwrap().view, view);
+    }
+
+    #[test]
+    fn ignores_unknown_fields_and_rejects_invalid_values() {
+        let newer = r#"{"remote":{"url":"a/b","version":"1.0.0","hashes":["h9:x"],"more":1},"even":"more"}"#;
+        assert!(
+            matches!(read(newer.as_bytes()).unwrap().provider, ProviderSpec::Remote { hashes, .. } if hashes.is_empty())
+        );
+        let wrong = [
+            "{",
+            "{}",
+            r#"{"remote":{"url":"a/b","version":"1.0.0"},"local":{"path":"x"}}"#,
+            r#"{"remote":{"version":"1.0.0"}}"#,
+            r#"{"remote":{"url":"a/b"}}"#,
+            r#"{"local":{}}"#,
+            r#"{"local":{"path":"x"},"repairs":["later"]}"#,
+        ];
+        let told = wrong.map(|text| read(text.as_bytes()).unwrap_err());
+        insta::assert_snapshot!(told.join("\n"), @r#"
+        failed to parse JSON: EOF while parsing an object at line 1 column 1
+        either "remote" or "local" is required
+        "remote" and "local" are mutually exclusive
+        "remote.url" is empty
+        "remote.version" is empty
+        "local.path" is empty
+        unknown repair "later"; expected one of: tuples, dynamic-maps, descriptions, deprecations, distinct-types, resource-ids, foreign-prefixes, property-names, new-kinds, dotnet-members, identifiers
+        "#);
+    }
+}

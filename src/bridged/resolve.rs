@@ -1,0 +1,238 @@
+//! Resolves a provider request to an executable or a running provider.
+
+use std::path::{Path, PathBuf};
+
+use denobridge_core::Call;
+use denobridge_core::call::LogLevel;
+use denobridge_process::files::relative;
+use denobridge_process::pulumi_project;
+use denobridge_pulumi::PackageError;
+use denobridge_registry::{Environment, InstallError, Installer, LocalProvider, PackageHash, Platform, Requirement};
+use denobridge_terraform::launch::Reattach;
+use semver::Version;
+
+use super::parameter::ProviderRecord;
+use super::{ProviderSpec, Purpose, reattach};
+use crate::cache;
+
+/// The module name in log entries.
+const MODULE: &str = "registry";
+
+/// The placeholder version of a provider under development.
+const NO_VERSION: Version = Version::new(0, 0, 0);
+
+/// How to reach a provider.
+#[derive(Debug)]
+pub(super) enum ProviderLocation {
+    /// Start this executable.
+    Program(PathBuf),
+    /// Attach to a running process.
+    Running(Reattach),
+}
+
+/// A resolved provider.
+#[derive(Debug)]
+pub(super) struct ResolvedProvider {
+    /// The display name, such as `hashicorp/random 3.6.3`.
+    pub(super) title: String,
+    /// The provider type, from the address or from the file name after `terraform-provider-`.
+    pub(super) name: String,
+    /// The publisher. `None` for a local provider.
+    pub(super) namespace: Option<String>,
+    /// 0.0.0 if the version is unknown.
+    pub(super) version: Version,
+    pub(super) place: ProviderLocation,
+    /// The reference to store in the SDK.
+    pub(super) record: ProviderRecord,
+}
+
+impl ResolvedProvider {
+    /// The checksums of the installation. Empty if the provider was not verified.
+    pub(super) fn checksums(&self) -> &[PackageHash] {
+        match &self.record {
+            ProviderRecord::Remote { hashes, .. } => hashes,
+            ProviderRecord::Local { .. } => &[],
+        }
+    }
+
+    /// The source address, or the provider type for a local provider.
+    pub(super) fn address(&self) -> String {
+        match &self.record {
+            ProviderRecord::Remote { address, .. } => address.clone(),
+            ProviderRecord::Local { .. } => self.name.clone(),
+        }
+    }
+}
+
+/// Resolves a provider and installs it if necessary.
+///
+/// # Errors
+/// Fails if the request is invalid or the provider is unavailable.
+pub(super) async fn resolve_provider(
+    call: &Call,
+    wanted: &ProviderSpec,
+    purpose: Purpose,
+    environment: &Environment,
+) -> Result<ResolvedProvider, PackageError> {
+    let report = |error: InstallError| match error {
+        InstallError::Address(_) | InstallError::Constraint(_) => PackageError::InvalidParameter(error.report()),
+        _ => PackageError::Unavailable(error.report()),
+    };
+    let (address, versions, hashes, platforms) = match wanted {
+        ProviderSpec::Local { path } => {
+            return LocalProvider::find(path, environment)
+                .map(|found| resolve_local(found, environment))
+                .map_err(report);
+        }
+        ProviderSpec::Remote { address, versions, hashes, platforms } => (address, versions, hashes, platforms),
+    };
+    let requirement = Requirement::parse(address, versions).map_err(report)?;
+    let requirement = Requirement { recorded: hashes.clone(), ..requirement };
+    let running = reattach::find_running(&requirement.address, environment).map_err(PackageError::InvalidParameter)?;
+    if let Some(running) = running {
+        return Ok(resolve_attached(requirement, running));
+    }
+    // A provider under development is never in a registry, but `dev_overrides` or a local mirror may supply it.
+    let is_unreleased = requirement.constraint.exact() == Some(&NO_VERSION) && hashes.is_empty();
+    let name = requirement.address.for_display();
+    match resolve_installed(
+        call,
+        Requirement { offline: is_unreleased, ..requirement },
+        platforms,
+        purpose,
+        environment,
+    )
+    .await
+    {
+        Err(
+            InstallError::Offline { .. }
+            | InstallError::NoSource { .. }
+            | InstallError::UnknownProvider { .. }
+            | InstallError::NoVersion { .. },
+        ) if is_unreleased => Err(PackageError::Unavailable(format!(
+            "the SDK was generated from a development build of {name} (version 0.0.0), but no such build is configured\n\
+             hint: add the provider to `dev_overrides` in the CLI configuration, set {}, or regenerate the SDK from a \
+             released version",
+            reattach::variables()
+        ))),
+        found => found.map_err(report),
+    }
+}
+
+fn resolve_attached(requirement: Requirement, running: Reattach) -> ResolvedProvider {
+    let address = requirement.address;
+    ResolvedProvider {
+        title: address.for_display(),
+        record: ProviderRecord::Remote {
+            address: address.to_string(),
+            version: NO_VERSION.to_string(),
+            hashes: Vec::new(),
+            platforms: Vec::new(),
+        },
+        name: address.provider_type,
+        namespace: Some(address.namespace),
+        version: NO_VERSION,
+        place: ProviderLocation::Running(running),
+    }
+}
+
+async fn resolve_installed(
+    call: &Call,
+    requirement: Requirement,
+    platforms: &[Platform],
+    purpose: Purpose,
+    environment: &Environment,
+) -> Result<ResolvedProvider, InstallError> {
+    let mut installer = Installer::from_environment(environment)?;
+    if let Some(root) = cache::root(environment) {
+        installer = installer.with_checksum_fallback(root.join(cache::CHECKSUMS));
+    }
+    if purpose == Purpose::Run {
+        installer = installer.hash_only_to_verify();
+    }
+    let install = installer.install_recorded_for(&requirement, platforms);
+    let installed = denobridge_download::progress::report_to(call.progress_sink().clone(), install).await?;
+    let mut warnings = installed.warnings.clone();
+    let (version, hashes, platforms) = match purpose {
+        Purpose::Add => {
+            let checksums = installer.checksums(&requirement, &installed).await;
+            warnings.extend(checksums.warnings);
+            (installed.version, checksums.hashes, checksums.platforms)
+        }
+        // Pulumi requires the SDK's version, even if `dev_overrides` supplies the executable.
+        Purpose::Run => {
+            (requirement.constraint.exact().cloned().unwrap_or(installed.version), installed.hashes, platforms.to_vec())
+        }
+    };
+    for warning in &warnings {
+        call.log(LogLevel::Warn, MODULE, warning);
+    }
+    let address = requirement.address;
+    Ok(ResolvedProvider {
+        title: format!("{} {version}", address.for_display()),
+        record: ProviderRecord::Remote {
+            address: address.to_string(),
+            version: version.to_string(),
+            hashes,
+            platforms,
+        },
+        name: address.provider_type,
+        namespace: Some(address.namespace),
+        version,
+        place: ProviderLocation::Program(installed.path),
+    })
+}
+
+fn resolve_local(provider: LocalProvider, environment: &Environment) -> ResolvedProvider {
+    ResolvedProvider {
+        record: ProviderRecord::Local { path: stored_path(&provider.given, environment) },
+        title: provider.given,
+        name: provider.name,
+        namespace: None,
+        version: NO_VERSION,
+        place: ProviderLocation::Program(provider.executable),
+    }
+}
+
+/// The path to store in an SDK. It is relative to the project folder, where Pulumi starts the plugin, so it works in
+/// every checkout. Outside a project, the path is unchanged.
+pub(crate) fn stored_path(given: &str, environment: &Environment) -> String {
+    let here = environment.resolve("");
+    let Some((project, _)) = pulumi_project::find(&here) else { return given.to_owned() };
+    let is_plain = given.starts_with("./") && here == project;
+    let full = here.join(given);
+    if is_plain || given.starts_with('~') || (Path::new(given).is_absolute() && !full.starts_with(project)) {
+        return given.to_owned();
+    }
+    relative(&full, project).unwrap_or_else(|| given.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_path_is_relative_to_project() {
+        let folder = tempfile::tempdir().unwrap();
+        let home = folder.path().to_str().unwrap();
+        std::fs::create_dir_all(folder.path().join("project/deep/er")).unwrap();
+        std::fs::write(folder.path().join("project/Pulumi.yaml"), "").unwrap();
+        let inside = format!("{home}/project/bin/terraform-provider-x");
+        for (directory, given, kept) in [
+            ("project", "./terraform-provider-x", "./terraform-provider-x"),
+            ("project", "terraform-provider-x", "./terraform-provider-x"),
+            ("project", "bin/terraform-provider-x", "./bin/terraform-provider-x"),
+            ("project", &inside, "./bin/terraform-provider-x"),
+            ("project", "../terraform-provider-x", "../terraform-provider-x"),
+            ("project/deep", "./terraform-provider-x", "./deep/terraform-provider-x"),
+            ("project/deep/er", "../../bin/terraform-provider-x", "./bin/terraform-provider-x"),
+            ("project/deep", "../../terraform-provider-x", "../terraform-provider-x"),
+            ("project", "/opt/terraform-provider-x", "/opt/terraform-provider-x"),
+            ("project", "~/terraform-provider-x", "~/terraform-provider-x"),
+            ("", "bin/terraform-provider-x", "bin/terraform-provider-x"),
+        ] {
+            let environment = Environment::new([], folder.path().join(directory));
+            assert_eq!(stored_path(given, &environment), kept, "{given} in {directory:?}");
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! Installs a wrapper in a filesystem mirror and prints the setup instructions.
+
+use std::path::PathBuf;
+
+use denobridge_core::hcl::quote_for_cli_config;
+use denobridge_process::files;
+use denobridge_process::shell::Shell;
+
+use super::{Arguments, WrapError};
+use crate::cli::placement::{self, Placement, provider_path};
+use crate::sidecar::Sidecar;
+use crate::wrapped::Wrapped;
+
+/// The paths of an installed wrapper.
+pub(super) struct Wrapper {
+    /// The root of the mirror.
+    mirror: PathBuf,
+    program: PathBuf,
+    placed: Placement,
+}
+
+/// Installs denobridge and its sidecar file in the mirror.
+pub(super) fn install_wrapper(arguments: &Arguments, wrapped: &Wrapped) -> Result<Wrapper, WrapError> {
+    let failed = |path: PathBuf| move |reason| WrapError::Install { path, reason };
+    let mirror = std::path::absolute(&arguments.dir).map_err(failed(arguments.dir.clone()))?;
+    let folder = wrapped.address.split('/').fold(mirror.clone(), |folder, part| folder.join(part));
+    let name = wrapped.provider_type();
+    let program = provider_path(&folder, name, &wrapped.version);
+    let ours = std::env::current_exe().map_err(failed(program.clone()))?;
+    let placed = placement::place(&ours, &program, arguments.copy).map_err(failed(program.clone()))?;
+    let sidecar = program.with_file_name(Sidecar::file_name(name));
+    files::write_atomically(&sidecar, wrapped.sidecar().as_bytes()).map_err(failed(sidecar))?;
+    Ok(Wrapper { mirror, program, placed })
+}
+
+/// Formats the report and the next steps.
+pub(super) fn report(arguments: &Arguments, wrapped: &Wrapped, wrapper: &Wrapper) -> String {
+    let done = match wrapper.placed {
+        Placement::Linked => "linked to denobridge",
+        Placement::Copied => "a copy of denobridge",
+        Placement::Unchanged => "already installed",
+    };
+    let (address, mirror) = (&wrapped.address, wrapper.mirror.to_string_lossy());
+    let source = quote_for_cli_config(address);
+    let (configuration, next) = if arguments.dev {
+        let folder = quote_for_cli_config(&wrapper.program.parent().unwrap_or(&wrapper.mirror).to_string_lossy());
+        let configuration =
+            format!("provider_installation {{\n  dev_overrides {{\n    {source} = {folder}\n  }}\n  direct {{}}\n}}\n");
+        (
+            configuration,
+            "`terraform init` is not required. Terraform will warn that a development override is in effect.\n"
+                .to_owned(),
+        )
+    } else {
+        let path = quote_for_cli_config(&mirror);
+        let option = match Shell::current() {
+            // PowerShell splits an unquoted option at a dot.
+            shell @ (Shell::Pwsh | Shell::Pwsh5) => shell.quote_word(&format!("-fs-mirror={mirror}")),
+            shell => format!("-fs-mirror={}", shell.quote_word(&mirror)),
+        };
+        let lock = format!("terraform providers lock {option} {}", Shell::current().quote_word(address));
+        let configuration = format!(
+            "provider_installation {{\n  filesystem_mirror {{\n    path    = {path}\n    include = [{source}]\n  }}\n  \
+             direct {{\n    exclude = [{source}]\n  }}\n}}\n"
+        );
+        let next = format!(
+            "Next, run `terraform init`. If .terraform.lock.hcl already lists {address}, add the wrapper's \
+             checksum first, and again after each denobridge upgrade:\n\n  {lock}\n"
+        );
+        (configuration, next)
+    };
+    format!(
+        "{} is {done}\n  wraps {}\n\nAdd this block to your Terraform or OpenTofu CLI configuration file \
+         (TF_CLI_CONFIG_FILE):\n\n{configuration}\n{next}",
+        wrapper.program.display(),
+        wrapped.program.display(),
+    )
+}

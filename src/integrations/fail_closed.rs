@@ -1,0 +1,46 @@
+//! Fails closed when the integrations cannot be loaded.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse, Layer};
+use denobridge_core::schema::SchemaCatalog;
+use denobridge_core::{Call, CallError, Diagnostic, Provider};
+
+/// A provider that cannot be configured.
+pub(super) struct FailClosed {
+    inner: Arc<dyn Provider>,
+    reason: Arc<str>,
+}
+
+impl FailClosed {
+    pub(super) fn new(inner: Arc<dyn Provider>, reason: Arc<str>) -> Self {
+        Self { inner, reason }
+    }
+}
+
+#[async_trait]
+impl Layer for FailClosed {
+    fn inner(&self) -> &dyn Provider {
+        &*self.inner
+    }
+
+    async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+        self.inner.schema_catalog(call).await
+    }
+
+    async fn configure_provider(
+        &self,
+        _: &Call,
+        _: ConfigureProviderRequest,
+    ) -> Result<ConfigureProviderResponse, CallError> {
+        let summary = "Failed to load integrations";
+        let detail = format!(
+            "{}\n\nThe provider cannot be configured until its integrations load, so nothing is planned or changed.\n\
+             hint: fix the errors above, or set DENOBRIDGE_INTEGRATIONS to an empty string to disable \
+             integrations",
+            self.reason
+        );
+        Ok(ConfigureProviderResponse { diagnostics: Diagnostic::error(summary, detail).into() })
+    }
+}

@@ -1,0 +1,326 @@
+//! A compact summary of a Pulumi package's API. SDKs store it so that later script changes can be reported.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{Read as _, Write as _};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use flate2::Compression;
+use flate2::read::ZlibDecoder;
+use flate2::write::ZlibEncoder;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::Value as Json;
+
+/// The maximum decompressed size in bytes, enough for thousands of components.
+const MAX_BYTES: u64 = 32 << 20;
+
+/// The type of the `deno` setting, which grows with denobridge and not with the scripts.
+const DENO_SETTINGS: &str = "type ProviderDeno";
+
+/// The suffix that marks a required input.
+const REQUIRED: &str = "!";
+
+/// The components and types by display name: `resource Bucket`, `function getZone`, `type BucketWebsite`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ApiSummary(BTreeMap<String, Component>);
+
+/// The properties of a component or type, with readable type names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Component {
+    /// The types of required inputs end in [`REQUIRED`].
+    #[serde(rename = "i", default, skip_serializing_if = "BTreeMap::is_empty")]
+    inputs: BTreeMap<String, String>,
+    #[serde(rename = "o", default, skip_serializing_if = "BTreeMap::is_empty")]
+    outputs: BTreeMap<String, String>,
+}
+
+/// The differences between a package and its generated SDK.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Changes {
+    /// Changes that can break existing programs.
+    pub breaking: Vec<String>,
+    /// Additions that the SDK does not expose yet.
+    pub new: Vec<String>,
+}
+
+impl Changes {
+    /// Whether nothing has changed.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.breaking.is_empty() && self.new.is_empty()
+    }
+}
+
+impl ApiSummary {
+    /// Summarizes a package schema.
+    #[must_use]
+    pub fn from_schema(schema: &Json) -> Self {
+        let mut offer = BTreeMap::new();
+        let mut add = |kind: &str, token: &str, component| {
+            offer.insert(format!("{kind} {}", last_segment(token)), component);
+        };
+        for (token, resource) in object_fields(&schema["resources"]) {
+            add(
+                "resource",
+                token,
+                Component {
+                    inputs: properties(&resource["inputProperties"], &resource["requiredInputs"]),
+                    outputs: properties(&resource["properties"], &Json::Null),
+                },
+            );
+        }
+        for (token, function) in object_fields(&schema["functions"]) {
+            let inputs = properties(&function["inputs"]["properties"], &function["inputs"]["required"]);
+            add("function", token, Component { inputs, outputs: results(function) });
+        }
+        for (token, own) in object_fields(&schema["types"]) {
+            let values = own["enum"].as_array().into_iter().flatten();
+            let mut inputs: BTreeMap<_, _> =
+                values.map(|value| (value["value"].to_string(), "value".to_owned())).collect();
+            inputs.extend(properties(&own["properties"], &own["required"]));
+            add("type", token, Component { inputs, outputs: BTreeMap::new() });
+        }
+        let inputs = properties(&schema["config"]["variables"], &schema["config"]["required"]);
+        if !inputs.is_empty() {
+            offer.insert("the provider".to_owned(), Component { inputs, outputs: BTreeMap::new() });
+        }
+        Self(offer)
+    }
+
+    /// The names of the resources that `now` no longer offers.
+    pub fn missing_resources<'a>(&'a self, now: &'a Self) -> impl Iterator<Item = &'a str> {
+        self.0.keys().filter(|name| !now.0.contains_key(*name)).filter_map(|name| name.strip_prefix("resource "))
+    }
+
+    /// Compares the SDK's summary with the current one.
+    #[must_use]
+    pub fn changes(&self, now: &Self) -> Changes {
+        let mut changes = Changes::default();
+        for (name, then) in self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS) {
+            match now.0.get(name) {
+                Some(now) => then.compare(name, now, &mut changes),
+                None => changes.breaking.push(format!("{name} was removed")),
+            }
+        }
+        let new = now.0.keys().filter(|name| !self.0.contains_key(*name) && !name.starts_with("type "));
+        changes.new.extend(new.map(|name| format!("{name} was added")));
+        changes
+    }
+}
+
+impl Component {
+    fn compare(&self, name: &str, now: &Self, changes: &mut Changes) {
+        let renamed = self.detect_rename(now);
+        for (property, then) in &self.inputs {
+            match now.inputs.get(property) {
+                Some(now) if now == then => {}
+                Some(now) => compare_input(name, property, then, now, changes),
+                None => {
+                    let hint = match renamed {
+                        Some((from, to)) if from == property => format!(" (possibly renamed to `{to}`)"),
+                        _ => String::new(),
+                    };
+                    changes.breaking.push(format!("{name} no longer accepts `{property}`{hint}"));
+                }
+            }
+        }
+        for (property, type_name) in now.inputs.iter().filter(|(property, _)| !self.inputs.contains_key(*property)) {
+            match type_name.strip_suffix(REQUIRED) {
+                Some(_) => changes.breaking.push(format!("{name} now requires `{property}`")),
+                None => changes.new.push(format!("{name} now accepts `{property}`")),
+            }
+        }
+        self.compare_outputs(name, now, changes);
+    }
+
+    /// Compares outputs, except those already reported as inputs.
+    fn compare_outputs(&self, name: &str, now: &Self, changes: &mut Changes) {
+        let is_told = |property: &&String| self.inputs.contains_key(*property) || now.inputs.contains_key(*property);
+        let all: BTreeSet<&String> = self.outputs.keys().chain(now.outputs.keys()).collect();
+        for property in all.into_iter().filter(|property| !is_told(property)) {
+            match (self.outputs.get(property), now.outputs.get(property)) {
+                (Some(then), Some(now)) if then != now => {
+                    changes.breaking.push(format!("`{property}` of {name} changed from {then} to {now}"));
+                }
+                (Some(_), None) => changes.breaking.push(format!("{name} no longer returns `{property}`")),
+                (None, Some(_)) => changes.new.push(format!("{name} now returns `{property}`")),
+                _ => {}
+            }
+        }
+    }
+
+    /// Detects a likely rename: exactly one input was removed, and one of the same type was added.
+    fn detect_rename<'a>(&'a self, now: &'a Self) -> Option<(&'a String, &'a String)> {
+        let mut gone = self.inputs.iter().filter(|(property, _)| !now.inputs.contains_key(*property));
+        let mut new = now.inputs.iter().filter(|(property, _)| !self.inputs.contains_key(*property));
+        let pair = (gone.next()?, new.next()?);
+        let ((from, then), (to, now)) = pair;
+        (gone.next().is_none() && new.next().is_none() && then == now).then_some((from, to))
+    }
+}
+
+fn compare_input(name: &str, property: &str, then: &str, now: &str, changes: &mut Changes) {
+    let bare = |type_name: &str| type_name.trim_end_matches(REQUIRED).to_owned();
+    if bare(then) != bare(now) {
+        changes.breaking.push(format!("`{property}` of {name} changed from {} to {}", bare(then), bare(now)));
+    } else if now.ends_with(REQUIRED) {
+        changes.breaking.push(format!("{name} now requires `{property}`"));
+    } else {
+        changes.new.push(format!("{name} no longer requires `{property}`"));
+    }
+}
+
+fn object_fields(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
+    object.as_object().into_iter().flatten()
+}
+
+fn properties(all: &Json, required: &Json) -> BTreeMap<String, String> {
+    let required: BTreeSet<&str> = required.as_array().into_iter().flatten().filter_map(Json::as_str).collect();
+    let mark = |name: &str| if required.contains(name) { REQUIRED } else { "" };
+    object_fields(all).map(|(name, spec)| (name.clone(), type_name(spec) + &default(spec) + mark(name))).collect()
+}
+
+/// The default value that SDKs send for an omitted input.
+fn default(spec: &Json) -> String {
+    spec.get("default").map(|default| format!(" = {default}")).unwrap_or_default()
+}
+
+/// A function's outputs: the fields of an object, or a single `result`.
+fn results(function: &Json) -> BTreeMap<String, String> {
+    let outputs = [&function["outputs"], &function["returnType"]].into_iter().find(|outputs| !outputs.is_null());
+    let Some(outputs) = outputs else { return BTreeMap::new() };
+    match properties(&outputs["properties"], &Json::Null) {
+        none if none.is_empty() => [("result".to_owned(), type_name(outputs))].into_iter().collect(),
+        by_name => by_name,
+    }
+}
+
+/// A readable type name.
+fn type_name(spec: &Json) -> String {
+    if let Some(either) = spec["oneOf"].as_array() {
+        return either.iter().map(type_name).collect::<Vec<_>>().join(" or ");
+    }
+    if let Some(reference) = spec["$ref"].as_str() {
+        return match reference.strip_prefix("pulumi.json#/") {
+            Some(own) => own.to_lowercase(),
+            None => last_segment(reference).to_owned(),
+        };
+    }
+    match spec["type"].as_str().unwrap_or("any") {
+        "array" => format!("array of {}", type_name(&spec["items"])),
+        "object" if spec["additionalProperties"].is_object() => {
+            format!("map of {}", type_name(&spec["additionalProperties"]))
+        }
+        primitive => primitive.to_owned(),
+    }
+}
+
+fn last_segment(token: &str) -> &str {
+    token.rsplit([':', '/']).next().unwrap_or(token)
+}
+
+// Compressed, since it is in every program's dependencies, and in every provider's state.
+impl Serialize for ApiSummary {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let json = serde_json::to_vec(&self.0).map_err(serde::ser::Error::custom)?;
+        let mut encoder = ZlibEncoder::new(Vec::new(), Compression::best());
+        let compressed = encoder.write_all(&json).and_then(|()| encoder.finish());
+        STANDARD.encode(compressed.map_err(serde::ser::Error::custom)?).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for ApiSummary {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        let compressed = STANDARD.decode(text).map_err(serde::de::Error::custom)?;
+        let reader = ZlibDecoder::new(compressed.as_slice()).take(MAX_BYTES);
+        serde_json::from_reader(reader).map(Self).map_err(serde::de::Error::custom)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn schema() -> Json {
+        json!({
+            "resources": {"infra:index:Bucket": {
+                "inputProperties": {
+                    "name": {"type": "string"},
+                    "size": {"type": "integer"},
+                    "website": {"$ref": "#/types/infra:index:BucketWebsite"},
+                },
+                "requiredInputs": ["name"],
+                "properties": {"name": {"type": "string"}, "arn": {"type": "string"}},
+            }},
+            "functions": {"infra:index:getZone": {
+                "inputs": {"properties": {"name": {"type": "string"}}, "required": ["name"]},
+                "outputs": {"properties": {"records": {"type": "array", "items": {"$ref": "pulumi.json#/Any"}}}},
+            }},
+            "types": {"infra:index:BucketWebsite": {
+                "properties": {"index": {"oneOf": [{"type": "string"}, {"type": "integer"}]}},
+            }},
+        })
+    }
+
+    fn describe_changes(change: impl FnOnce(&mut Json)) -> String {
+        let mut now = schema();
+        change(&mut now);
+        let Changes { breaking, new } = ApiSummary::from_schema(&schema()).changes(&ApiSummary::from_schema(&now));
+        let breaking = breaking.into_iter().map(|line| format!("- {line}"));
+        breaking.chain(new.into_iter().map(|line| format!("+ {line}"))).collect::<Vec<_>>().join("\n")
+    }
+
+    #[test]
+    fn reports_api_changes() {
+        let bucket = |now: &mut Json| now["resources"]["infra:index:Bucket"].take();
+        let all = [
+            describe_changes(|_| {}),
+            describe_changes(|now| {
+                now["resources"]["infra:index:Bucket"]["inputProperties"]["tags"] =
+                    json!({"type": "object", "additionalProperties": {"type": "string"}})
+            }),
+            describe_changes(|now| now["resources"]["infra:index:Bucket"]["requiredInputs"] = json!(["name", "size"])),
+            describe_changes(|now| now["resources"]["infra:index:Bucket"]["requiredInputs"] = json!([])),
+            describe_changes(|now| {
+                now["resources"]["infra:index:Bucket"]["inputProperties"]["size"] = json!({"type": "string"})
+            }),
+            describe_changes(|now| {
+                let mut changed = bucket(now);
+                changed["inputProperties"] = json!({
+                    "title": {"type": "string"}, "size": {"type": "integer"},
+                    "website": {"$ref": "#/types/infra:index:BucketWebsite"},
+                });
+                changed["requiredInputs"] = json!(["title"]);
+                now["resources"]["infra:index:Bucket"] = changed;
+            }),
+            describe_changes(|now| {
+                now["resources"]["infra:index:Bucket"]["properties"] = json!({"name": {"type": "string"}})
+            }),
+            describe_changes(|now| now["functions"] = json!({})),
+            describe_changes(|now| now["functions"]["infra:index:getHost"] = json!({})),
+            describe_changes(|now| {
+                now["types"]["infra:index:BucketWebsite"]["properties"]["index"] = json!({"type": "string"})
+            }),
+        ];
+        insta::assert_snapshot!(all.join("\n--\n"));
+    }
+
+    #[test]
+    fn ignores_new_deno_setting() {
+        let offer = |settings| {
+            ApiSummary::from_schema(&json!({"types": {"infra:index:ProviderDeno": {"properties": settings}}}))
+        };
+        assert!(offer(json!({})).changes(&offer(json!({"added": {"type": "boolean"}}))).is_empty());
+    }
+
+    #[test]
+    fn compressed_format_round_trips() {
+        let offer = ApiSummary::from_schema(&schema());
+        let kept = serde_json::to_string(&offer).unwrap();
+        assert_eq!(serde_json::from_str::<ApiSummary>(&kept).unwrap(), offer);
+        assert!(serde_json::from_str::<ApiSummary>("\"eA==\"").is_err());
+    }
+}

@@ -1,0 +1,24 @@
+//! Serves typed script packages: from a Pulumi SDK, from a release, or from a source folder during development.
+
+mod api_summary;
+mod live;
+mod packages;
+mod parameter;
+mod recorded;
+mod release;
+
+pub use denobridge_scripts::package::{
+    CollectError, CollectedScript, Collector, CollectorOptions, Deprecation, Description, FunctionDescription, Kind,
+    LIMIT_VARIABLE, Outcome, PackageScript, ParameterDescription, SchemaErrorKind, ScriptPackage, ScriptsRequest,
+    TypedError, component_names, folder, is_url, provider, type_prefix,
+};
+pub(crate) use live::LivePackage;
+pub use packages::{ScriptPackages, told_permissions};
+pub use parameter::ScriptParameter;
+pub use recorded::RecordedScripts;
+pub use release::Release;
+pub(crate) use release::ReleaseSource;
+
+// Released names.
+#[doc(hidden)]
+pub use self::{CollectedScript as Collected, SchemaErrorKind as SchemaFault, ScriptsRequest as WantedScripts};

@@ -1,0 +1,352 @@
+//! Serves script packages to Pulumi, from command-line arguments or from the parameter stored in an SDK.
+//!
+//! ```text
+//! arguments ────────► location ─► folder ─► provider ─► package, with its parameter
+//! parameter in an SDK ──┘                                 └─► offer: changes since SDK generation
+//! ```
+//!
+//! The SDK fixes the package name and the permissions that were shown when it was generated. Schemas are reloaded on
+//! every run, so an edit that leaves the API unchanged needs no new SDK.
+
+mod location;
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::sync::Arc;
+
+use denobridge_core::call::LogLevel;
+use denobridge_core::provider::schema_of;
+use denobridge_core::url::redact_urls;
+use denobridge_core::{Call, Provider};
+use denobridge_process::shell;
+use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage};
+use denobridge_registry::Environment;
+use denobridge_scripts::generic::{Runtime, ScriptedOptions};
+use denobridge_scripts::package::location::{ScriptsRequest, is_local, local};
+use denobridge_scripts::package::remote::{Pin, RemoteLoader};
+use denobridge_scripts::package::schema_warnings;
+use denobridge_scripts::package::sdk::{self, Target, package_options};
+use denobridge_sdk_gen::BasePlugin;
+
+use super::api_summary::{ApiSummary, Changes};
+use super::folder::{self, Host, Inventory, LoadOptions, LoadedPackage, Manifest, SkippedFiles};
+use super::parameter::{ScriptParameter, StoredMetadata};
+use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider};
+use crate::bridged::PluginIdentity;
+use crate::generic_package::generic_resource;
+use crate::layers::{Layers, with_reencoding};
+use crate::lifecycle_flags::LifecycleFlags;
+
+/// The module name in log entries.
+const MODULE: &str = "package";
+
+/// Creates Pulumi packages from scripts.
+pub struct ScriptPackages {
+    plugin: PluginIdentity,
+    environment: Environment,
+    runtime: Runtime,
+    layers: Layers,
+}
+
+/// A package loaded from a folder or a URL.
+struct PinnedPackage {
+    opened: LoadedPackage,
+    pin: Option<Pin>,
+    skipped: SkippedFiles,
+}
+
+impl ScriptPackages {
+    /// Creates a source that resolves paths in `environment` and runs scripts in `runtime`.
+    #[must_use]
+    pub fn new(plugin: PluginIdentity, environment: Environment, runtime: Runtime) -> Self {
+        Self { plugin, environment, runtime, layers: Layers::default() }
+    }
+
+    /// Wraps every provider in `layers`.
+    #[must_use]
+    pub fn within(self, layers: Layers) -> Self {
+        Self { layers, ..self }
+    }
+
+    /// Creates a package from parsed command-line parameters.
+    ///
+    /// # Errors
+    /// Fails if the package is missing or invalid.
+    pub async fn by_arguments(&self, call: &Call, wanted: &ScriptsRequest) -> Result<ServedPackage, PackageError> {
+        self.with_flags(call, wanted, LifecycleFlags::default()).await
+    }
+
+    /// Like [`Self::by_arguments`], and stores `lifecycle` in the SDK.
+    pub(crate) async fn with_flags(
+        &self,
+        call: &Call,
+        wanted: &ScriptsRequest,
+        lifecycle: LifecycleFlags,
+    ) -> Result<ServedPackage, PackageError> {
+        let wishes = LoadOptions { name: wanted.name.clone(), allow: wanted.allow.clone(), is_known: false };
+        let opened = self.open(call, &wanted.location, &wishes, None).await;
+        let PinnedPackage { opened, pin, .. } = opened.map_err(PackageError::Unavailable)?;
+        self.plugin.reject_own_name(&opened.package.name)?;
+        for warning in schema_warnings(&opened.package) {
+            call.log(LogLevel::Warn, MODULE, &warning);
+        }
+        if let Some(permissions) = told_permissions(&opened.package) {
+            call.log(LogLevel::Info, MODULE, &permissions);
+        }
+        let described = self.describe(call, opened).await?;
+        let mut kept = StoredMetadata::new(described.package.name.clone(), described.package.version.clone());
+        kept.asks = requested_permissions(&described.package);
+        kept.allow.clone_from(&wanted.allow);
+        kept.scripts = Inventory::from_package(&described.package);
+        kept.target = Target::from_project(&self.environment);
+        kept.offer = described.api_summary(kept.target)?;
+        kept.pin = pin;
+        kept.lifecycle = lifecycle;
+        let script = location::stored_location(&wanted.location, &self.environment);
+        if let Some(warning) = location::portability_warning(&wanted.location, &script) {
+            call.log(LogLevel::Warn, MODULE, &warning);
+        }
+        self.record_and_serve(described, &ScriptParameter { script, denobridge: kept }.write())
+    }
+
+    /// Recreates the package `name` from the parameter stored in its SDK.
+    ///
+    /// # Errors
+    /// Fails if the parameter is invalid, or the package is missing or invalid.
+    pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
+        let ScriptParameter { script, denobridge: kept } = ScriptParameter::read(parameter).map_err(|reason| {
+            PackageError::InvalidParameter(format!(
+                "invalid parameter in the SDK of the package {name}: {reason}\n\
+                 hint: regenerate the SDK with `pulumi package add {} -- …`",
+                self.plugin.name
+            ))
+        })?;
+        let again = self.command(&redact_urls(&script), &kept);
+        let wishes = LoadOptions { name: Some(kept.name.clone()), allow: kept.allow.clone(), is_known: true };
+        let opened = self.open(call, &script, &wishes, Some(&kept)).await;
+        let PinnedPackage { mut opened, skipped, .. } = opened.map_err(|reason| {
+            let script = redact_urls(&script);
+            PackageError::Unavailable(format!(
+                "cannot load the package {name} from {script}: {reason}\nhint: restore the scripts; existing resources cannot \
+                 be refreshed or destroyed without them. If they moved or changed on purpose, regenerate the SDK from their \
+                 current location: {again}\nUntil the next `pulumi up`, pass `--run-program` to `pulumi refresh` and \
+                 `pulumi destroy` to use the new SDK."
+            ))
+        })?;
+        restrict(call, &mut opened.package, &kept, &again);
+        // Programs and stacks refer to the package by the SDK's version.
+        opened.package.version.clone_from(&kept.version);
+        let served = self.record_and_serve(self.describe(call, opened).await?, parameter)?;
+        for warning in warnings(&kept, &ApiSummary::from_schema(&served.package.schema.to_value()), &skipped, &again) {
+            call.log(LogLevel::Warn, MODULE, &warning);
+        }
+        Ok(served)
+    }
+
+    /// The command that regenerates the SDK.
+    fn command(&self, script: &str, kept: &StoredMetadata) -> String {
+        let allow: String = kept.allow.iter().map(|entry| format!(" --allow {}", shell::quote(entry))).collect();
+        let (script, flags) = (shell::quote(script), allow + &kept.lifecycle.arguments());
+        format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, kept.name)
+    }
+
+    /// Loads the package, unless the call is cancelled. For an existing SDK (`kept`), broken local files are skipped.
+    async fn open(
+        &self,
+        call: &Call,
+        location: &str,
+        wishes: &LoadOptions,
+        kept: Option<&StoredMetadata>,
+    ) -> Result<PinnedPackage, String> {
+        tokio::select! {
+            opened = self.read(call, location, wishes, kept) => opened.map_err(|error| redact_urls(&error)),
+            () = call.cancellation().cancelled() => Err("cancelled while loading the scripts".to_owned()),
+        }
+    }
+
+    async fn read(
+        &self,
+        call: &Call,
+        location: &str,
+        wishes: &LoadOptions,
+        kept: Option<&StoredMetadata>,
+    ) -> Result<PinnedPackage, String> {
+        let options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
+        let collector = Collector::new(options.clone());
+        if is_local(location) {
+            let place = local(location, &self.environment)?;
+            let loaded = match kept {
+                Some(kept) => {
+                    folder::open_tolerant(call, &place, wishes, &options, &kept.known_scripts(), Host::Pulumi).await
+                }
+                None => {
+                    folder::open(call, &place, wishes, &collector).await.map(|opened| (opened, SkippedFiles::new()))
+                }
+            };
+            let (opened, skipped) = loaded.map_err(|error| error.to_string())?;
+            return Ok(PinnedPackage { opened, pin: None, skipped });
+        }
+        let cache = options.cache.as_deref().ok_or("failed to determine the cache folder: HOME is not set")?;
+        let remote = RemoteLoader { collector: &collector, deno: &options.deno, cache };
+        let opened = remote.open(call, location, wishes, kept.and_then(|kept| kept.pin.as_ref())).await;
+        let (opened, pin) = opened.map_err(|error| error.to_string())?;
+        Ok(PinnedPackage { opened, pin: Some(pin), skipped: SkippedFiles::new() })
+    }
+
+    /// Creates the package's provider and fetches its schema.
+    async fn describe(&self, call: &Call, opened: LoadedPackage) -> Result<DescribedPackage, PackageError> {
+        let options = ScriptedOptions { runtime: self.runtime.clone(), deno: None };
+        let provider = provider(&opened.package, options).map_err(|error| generation_error(&opened.package, &error))?;
+        let provider = self.layers.around(with_reencoding(provider), &opened.package.name);
+        DescribedPackage::from_provider(call, self.plugin.clone(), provider, opened.package, opened.manifest).await
+    }
+
+    /// Records and serves the package, with `parameter` embedded in its schema.
+    fn record_and_serve(&self, described: DescribedPackage, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
+        if let Some(recorder) = self.layers.recorder() {
+            let (package, manifest) = (described.package.clone(), described.manifest.clone());
+            RecordedScripts::new(package, manifest, parameter).note(recorder);
+        }
+        described.into_served(Some(parameter))
+    }
+}
+
+fn generation_error(package: &ScriptPackage, reason: &dyn Display) -> PackageError {
+    PackageError::Unavailable(format!("failed to generate the Pulumi package {}: {reason}", package.name))
+}
+
+/// A package with its provider and schema.
+pub(super) struct DescribedPackage {
+    plugin: PluginIdentity,
+    provider: Arc<dyn Provider>,
+    schema: Arc<denobridge_core::schema::ProviderSchema>,
+    pub options: PackageOptions,
+    package: ScriptPackage,
+    manifest: Manifest,
+}
+
+impl DescribedPackage {
+    /// Fetches the schema from `provider`, which may be a replay provider.
+    pub async fn from_provider(
+        call: &Call,
+        plugin: PluginIdentity,
+        provider: Arc<dyn Provider>,
+        package: ScriptPackage,
+        manifest: Manifest,
+    ) -> Result<Self, PackageError> {
+        let schema = schema_of(call, &*provider).await.map_err(|reason| generation_error(&package, &reason))?;
+        let options = package_options(&package, &manifest).map_err(|error| generation_error(&package, &error))?;
+        Ok(Self { plugin, provider, schema, options, package, manifest })
+    }
+
+    fn generate(&self, options: &PackageOptions, target: Target) -> Result<denobridge_sdk_gen::Package, PackageError> {
+        sdk::generate(&self.package, &self.schema, options, target)
+            .map_err(|error| generation_error(&self.package, &error))
+    }
+
+    /// Summarizes the package's API.
+    fn api_summary(&self, target: Target) -> Result<ApiSummary, PackageError> {
+        Ok(ApiSummary::from_schema(&self.generate(&self.options, target)?.schema.to_value()))
+    }
+
+    /// Generates the package. A standalone plugin has no `parameter`.
+    pub fn into_served(self, parameter: Option<&[u8]>) -> Result<ServedPackage, PackageError> {
+        let PluginIdentity { name, version } = self.plugin.clone();
+        let parameterization = parameter.map(|bytes| BasePlugin { name, version, parameter: bytes.to_vec() });
+        let stored = parameter.and_then(|bytes| ScriptParameter::read(bytes).ok());
+        let target = stored.map_or(Target::Portable, |stored| stored.denobridge.target);
+        let mut options = PackageOptions { parameterization, ..self.options.clone() };
+        if parameter.is_some() {
+            options.plugin_download_url = self.plugin.download_url();
+        }
+        let package = self.generate(&options, target)?;
+        Ok(ServedPackage {
+            provider: self.provider,
+            package,
+            name: self.package.name,
+            version: self.package.version,
+            conventions: Conventions::Own,
+            takes_over: generic_resource().into_iter().collect(),
+        })
+    }
+}
+
+/// The permissions that each script requests.
+fn requested_permissions(package: &ScriptPackage) -> BTreeMap<String, Vec<String>> {
+    let asking = package.scripts.iter().filter(|script| !script.asks.is_empty());
+    asking.map(|script| (script.file.clone(), script.asks.clone())).collect()
+}
+
+/// A notice that lists the permissions that a package requests, or `None` if it requests none.
+#[must_use]
+pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
+    let asks = requested_permissions(package);
+    let lines: String = asks.iter().map(|(file, asked)| format!("\n  {file}: {}", asked.join(", "))).collect();
+    (!asks.is_empty()).then(|| {
+        format!(
+            "the package {} requests these permissions:{lines}\n\
+             hint: permissions are denied until you grant them in the provider configuration, for example with \
+             `permissions: {{ all: true }}`",
+            package.name
+        )
+    })
+}
+
+/// Drops permission requests added after SDK generation, because the user has not reviewed them.
+fn restrict(call: &Call, package: &mut ScriptPackage, kept: &StoredMetadata, again: &str) {
+    for script in &mut package.scripts {
+        let known = kept.asks.get(&script.file).map(Vec::as_slice).unwrap_or_default();
+        let (asks, more): (Vec<_>, Vec<_>) =
+            std::mem::take(&mut script.asks).into_iter().partition(|entry| known.contains(entry));
+        script.asks = asks;
+        if !more.is_empty() {
+            let message = format!(
+                "{} in the package {} requests new permissions, which are denied: {}\n\
+                 hint: to accept the request, regenerate the SDK: {again}",
+                script.file,
+                kept.name,
+                more.join(", ")
+            );
+            call.log(LogLevel::Warn, MODULE, &message);
+        }
+    }
+}
+
+/// Describes the differences between the SDK and the scripts that loaded.
+fn warnings(kept: &StoredMetadata, now: &ApiSummary, skipped: &SkippedFiles, again: &str) -> Vec<String> {
+    let skipping = |(file, reason)| format!("skipping {file} in the package {}:\n{reason}", kept.name);
+    let mut warnings: Vec<String> = skipped.iter().map(skipping).collect();
+    for resource in kept.offer.missing_resources(now) {
+        let file = kept.scripts.defining_file(resource).map_or("its script", String::as_str);
+        let hint = match skipped.contains_key(file) {
+            true => format!("fix {file}"),
+            false => {
+                format!(
+                    "restore {file} if any stack still has resources of this type. Otherwise, regenerate the SDK: {again}"
+                )
+            }
+        };
+        warnings.push(format!("the resource {resource} of the package {} is unavailable\nhint: {hint}", kept.name));
+    }
+    // Regenerating the SDK is the wrong advice while scripts are broken or missing.
+    let changes = kept.offer.changes(now);
+    if warnings.is_empty() && !changes.is_empty() {
+        warnings.push(change_notice(&kept.name, &changes, again));
+    }
+    warnings
+}
+
+/// Formats the changes since SDK generation.
+fn change_notice(name: &str, changes: &Changes, again: &str) -> String {
+    let mut lines = vec![match changes.breaking.is_empty() {
+        true => {
+            format!("the package {name} has changed since its SDK was generated; the SDK is missing these additions:")
+        }
+        false => {
+            format!("the package {name} has breaking changes since its SDK was generated:")
+        }
+    }];
+    lines.extend(changes.breaking.iter().chain(&changes.new).map(|change| format!("  {change}")));
+    lines.push(format!("hint: regenerate the SDK: {again}"));
+    lines.join("\n")
+}

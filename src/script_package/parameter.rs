@@ -1,0 +1,122 @@
+//! The JSON parameter stored in a typed package's SDK. It locates the package on any machine and detects changes.
+//!
+//! ```json
+//! {"script":"./infra","denobridge":{"form":1,"name":"infra","version":"1.2.0","asks":{"bucket.ts":["read=/srv"]},"offer":"H4sI…"}}
+//! ```
+
+use std::collections::BTreeMap;
+
+use denobridge_scripts::package::remote::Pin;
+use denobridge_scripts::package::sdk::Target;
+use serde::{Deserialize, Serialize};
+
+use super::api_summary::ApiSummary;
+use super::folder::Inventory;
+use crate::lifecycle_flags::LifecycleFlags;
+
+/// The current format version. Later formats have higher numbers.
+const FORMAT_VERSION: u32 = 1;
+
+/// An SDK's reference to a script package.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ScriptParameter {
+    /// The package's URL or path, relative to the project if possible.
+    pub script: String,
+    /// Metadata recorded by denobridge.
+    pub denobridge: StoredMetadata,
+}
+
+/// The package metadata at the time of SDK generation.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct StoredMetadata {
+    /// The format version.
+    form: u32,
+    /// The name that programs use, even if the package was renamed later.
+    pub name: String,
+    /// The package version.
+    pub version: String,
+    /// The requested permissions, by file. Scripts never receive more than these.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub asks: BTreeMap<String, Vec<String>>,
+    /// Additional permissions requested with `--allow`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub allow: Vec<String>,
+    /// The API summary, used to report changes.
+    pub offer: ApiSummary,
+    /// Pins the content of a remote package.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pin: Option<Pin>,
+    /// The components that each script defined.
+    #[serde(default, skip_serializing_if = "Inventory::is_empty")]
+    pub(super) scripts: Inventory,
+    /// The languages that the SDK was generated for.
+    #[serde(default)]
+    pub(super) target: Target,
+    #[serde(flatten)]
+    pub(crate) lifecycle: LifecycleFlags,
+}
+
+impl StoredMetadata {
+    /// The scripts that the SDK was generated from. Older SDKs list only the files that request permissions.
+    pub(super) fn known_scripts(&self) -> Inventory {
+        if self.scripts.is_empty() { Inventory::partial(self.asks.keys().cloned()) } else { self.scripts.clone() }
+    }
+
+    /// Creates metadata with only a name and version.
+    #[must_use]
+    pub fn new(name: String, version: String) -> Self {
+        Self {
+            form: FORMAT_VERSION,
+            name,
+            version,
+            asks: BTreeMap::new(),
+            allow: Vec::new(),
+            offer: ApiSummary::default(),
+            pin: None,
+            scripts: Inventory::default(),
+            target: Target::default(),
+            lifecycle: LifecycleFlags::default(),
+        }
+    }
+}
+
+impl ScriptParameter {
+    /// Whether `parameter` refers to a script package rather than a Terraform provider.
+    #[must_use]
+    pub fn is_one(parameter: &[u8]) -> bool {
+        #[derive(Deserialize)]
+        struct ScriptProbe {
+            script: Option<serde_json::Value>,
+        }
+        serde_json::from_slice::<ScriptProbe>(parameter).is_ok_and(|peek| peek.script.is_some())
+    }
+
+    /// Parses a stored parameter.
+    ///
+    /// # Errors
+    /// Fails if the parameter is invalid or was written by a later version.
+    pub fn read(parameter: &[u8]) -> Result<Self, String> {
+        #[derive(Deserialize)]
+        struct FormatHeader {
+            form: u32,
+        }
+        #[derive(Deserialize)]
+        struct Envelope {
+            denobridge: FormatHeader,
+        }
+        let wrong = |error: serde_json::Error| format!("failed to parse JSON: {error}");
+        let Envelope { denobridge: FormatHeader { form } } = serde_json::from_slice(parameter).map_err(wrong)?;
+        if form != FORMAT_VERSION {
+            return Err(format!("unsupported format version {form}; a later version of the plugin is required"));
+        }
+        serde_json::from_slice(parameter).map_err(wrong)
+    }
+
+    /// Serializes the parameter for an SDK.
+    #[must_use]
+    pub fn write(&self) -> Vec<u8> {
+        // Serializing strings and string maps cannot fail.
+        serde_json::to_vec(self).unwrap_or_default()
+    }
+}

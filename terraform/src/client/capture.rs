@@ -1,0 +1,35 @@
+//! Caches the encoded schema responses that pass through the gRPC proxy.
+//!
+//! They are decoded on demand, because a schema can take megabytes.
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+
+/// The latest responses that have not been decoded yet.
+#[derive(Default)]
+pub(crate) struct CapturedSchemas {
+    schema: Mutex<Option<Bytes>>,
+    identities: Mutex<Option<Bytes>>,
+}
+
+impl CapturedSchemas {
+    /// Stores the response to GetProviderSchema, or GetSchema in protocol 5.
+    pub(crate) fn set_schema(&self, answer: Bytes) {
+        *self.schema.lock() = Some(answer);
+    }
+
+    /// Stores the response to GetResourceIdentitySchemas.
+    pub(crate) fn set_identities(&self, answer: Bytes) {
+        *self.identities.lock() = Some(answer);
+    }
+
+    /// Takes the schema response if one was captured.
+    pub(super) fn take_schema(&self) -> Option<Bytes> {
+        self.schema.lock().take()
+    }
+
+    /// Takes the identity schemas response if one was captured.
+    pub(super) fn take_identities(&self) -> Option<Bytes> {
+        self.identities.lock().take()
+    }
+}

@@ -1,0 +1,292 @@
+//! Holds the original request and response of a proxied call.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use denobridge_core::provider::InvokeActionEvent;
+use denobridge_core::{CallError, Diagnostics};
+use futures::StreamExt as _;
+use futures::stream::{self, BoxStream};
+use http::{HeaderMap, response};
+use http_body_util::BodyExt as _;
+use parking_lot::Mutex;
+use prost::Message;
+use tonic::{Code, Status};
+
+use super::body::{self, Request, Response};
+use super::frames::{self, Frame, FrameBuffer};
+use super::upstream::UpstreamProvider;
+use crate::proto::tfplugin6 as pb;
+use crate::wire6;
+
+/// The proxy's state for a call, which travels with the call through the layers.
+pub(super) struct ProxiedCall {
+    /// The host's request, until it is forwarded.
+    request: Mutex<Option<Request>>,
+    answer: Mutex<Option<UpstreamResponse>>,
+}
+
+/// The provider's original response.
+pub(super) enum UpstreamResponse {
+    /// The connection failed.
+    Disconnected(Status),
+    /// One message, or only a status.
+    Unary {
+        head: response::Parts,
+        received: body::BufferedBody,
+        /// The number of diagnostics in the message.
+        said: usize,
+    },
+    /// A stream and its messages that have not been forwarded yet.
+    Stream { head: response::Parts, waiting: VecDeque<QueuedMessage>, trailers: Option<HeaderMap> },
+}
+
+/// A message of a stream.
+pub(super) struct QueuedMessage {
+    frame: Frame,
+    /// The view for layers, or `None` if they do not see this message.
+    seen: Option<ObservedMessage>,
+}
+
+/// A message of a stream that layers see.
+struct ObservedMessage {
+    /// The decompressed message.
+    message: Bytes,
+    /// The number of diagnostics in the message.
+    said: usize,
+}
+
+impl ProxiedCall {
+    pub(super) fn new(request: Request) -> Self {
+        Self { request: Mutex::new(Some(request)), answer: Mutex::new(None) }
+    }
+
+    /// Forwards the request and waits for a unary response. `said` counts its diagnostics.
+    pub(super) async fn forward_unary<R: Message + Default>(
+        &self,
+        provider: &UpstreamProvider,
+        procedure: &'static str,
+        said: impl FnOnce(&R) -> usize,
+    ) -> Result<R, CallError> {
+        let (head, body) = self.forward(provider, procedure).await?.into_parts();
+        let received = match body::receive(&head.headers, body).await {
+            Ok(received) => received,
+            Err(status) => return Err(self.connection_lost(provider, procedure, status).await),
+        };
+        let status = body::read_status(&head.headers, received.trailers.as_ref());
+        let decoded = match &received.message {
+            Some(Ok(message)) => R::decode(message.clone()).map_err(|error| error.to_string()),
+            Some(Err(status)) => Err(status.message().to_owned()),
+            None => Err("the response is empty".to_owned()),
+        };
+        let count = decoded.as_ref().map_or(0, said);
+        *self.answer.lock() = Some(UpstreamResponse::Unary { head, received, said: count });
+        if status.code() != Code::Ok {
+            return Err(provider.client().status_to_error(procedure, status).await);
+        }
+        decoded.map_err(|error| internal_error(format!("failed to decode the {procedure} response: {error}")))
+    }
+
+    /// Forwards an action request, and stores the original events for [`Self::encode_event`].
+    pub(super) async fn forward_stream(
+        self: std::sync::Arc<Self>,
+        provider: &UpstreamProvider,
+    ) -> Result<BoxStream<'static, InvokeActionEvent>, CallError> {
+        const PROCEDURE: &str = "InvokeAction";
+        let (head, body) = self.forward(provider, PROCEDURE).await?.into_parts();
+        // A status-only response has the status in its headers.
+        if let Some(status) = Status::from_header_map(&head.headers).filter(|status| status.code() != Code::Ok) {
+            *self.answer.lock() =
+                Some(UpstreamResponse::Unary { head, received: body::BufferedBody::default(), said: 0 });
+            return Err(provider.client().status_to_error(PROCEDURE, status).await);
+        }
+        let headers = head.headers.clone();
+        *self.answer.lock() = Some(UpstreamResponse::Stream { head, waiting: VecDeque::new(), trailers: None });
+        let begun = (self, headers, body, FrameBuffer::default());
+        let events = stream::unfold(begun, |(passing, headers, mut body, mut frames)| async move {
+            let event = passing.next_event(&headers, &mut body, &mut frames).await?;
+            Some((event, (passing, headers, body, frames)))
+        });
+        Ok(events.boxed())
+    }
+
+    /// Returns the next event, or `None` when the stream ends or fails.
+    async fn next_event(
+        &self,
+        head: &HeaderMap,
+        body: &mut tonic::body::Body,
+        frames: &mut FrameBuffer,
+    ) -> Option<InvokeActionEvent> {
+        loop {
+            match frames.next() {
+                Ok(Some(frame)) => {
+                    let message = frame.message(head).ok();
+                    let event = message.clone().and_then(|message| pb::invoke_action::Event::decode(message).ok());
+                    let event = event.and_then(wire6::host::invoke_action_event);
+                    let seen = message
+                        .zip(event.as_ref())
+                        .map(|(message, event)| ObservedMessage { message, said: diagnostic_count(event) });
+                    self.with_stream(|waiting, _| waiting.push_back(QueuedMessage { frame, seen }));
+                    if event.is_some() {
+                        return event;
+                    }
+                    continue;
+                }
+                Ok(None) => {}
+                Err(status) => return self.end_stream(&status),
+            }
+            match body.frame().await {
+                Some(Ok(part)) => match part.into_data() {
+                    Ok(data) => frames.push(&data),
+                    Err(part) => self.with_stream(|_, trailers| *trailers = part.into_trailers().ok()),
+                },
+                Some(Err(error)) => return self.end_stream(&Status::unavailable(error.to_string())),
+                None => return None,
+            }
+        }
+    }
+
+    /// Ends the stream with a status from the proxy.
+    fn end_stream(&self, status: &Status) -> Option<InvokeActionEvent> {
+        let mut headers = HeaderMap::new();
+        let added = status.add_header(&mut headers);
+        self.with_stream(|_, trailers| *trailers = added.is_ok().then_some(headers));
+        None
+    }
+
+    /// The bytes for an event that passed the layers, including preceding messages and added diagnostics.
+    pub(super) fn encode_event(&self, event: InvokeActionEvent) -> Bytes {
+        let mut bytes = Vec::new();
+        let original = self.with_stream(|waiting, _| {
+            loop {
+                let next = waiting.pop_front()?;
+                match next.seen {
+                    Some(seen) => break Some((next.frame, seen)),
+                    None => bytes.extend_from_slice(&next.frame.bytes),
+                }
+            }
+        });
+        let frame = match (original, event) {
+            (Some((frame, seen)), InvokeActionEvent::Completed(diagnostics)) if diagnostics.len() > seen.said => {
+                let more = wire6::completed_event(added_diagnostics(diagnostics, seen.said)).encode_to_vec();
+                frames::encode_frame(&seen.message, &more).unwrap_or(frame.bytes)
+            }
+            (Some((frame, _)), _) => frame.bytes,
+            (None, event) => {
+                frames::encode_frame(&wire6::invoke_action_event(event).encode_to_vec(), &[]).unwrap_or_default()
+            }
+        };
+        bytes.extend_from_slice(&frame);
+        bytes.into()
+    }
+
+    /// The remaining provider events and the trailers, after the layers' stream ends.
+    pub(super) fn take_remaining(&self) -> (Bytes, HeaderMap) {
+        let rest = self.with_stream(|waiting, trailers| {
+            let bytes: Vec<u8> = waiting.drain(..).flat_map(|waiting| waiting.frame.bytes).collect();
+            Some((bytes.into(), trailers.take().unwrap_or_else(body::ok_trailers)))
+        });
+        rest.unwrap_or_else(|| (Bytes::new(), body::ok_trailers()))
+    }
+
+    /// The headers of the provider's stream, if any.
+    pub(super) fn head(&self) -> Option<response::Parts> {
+        match &*self.answer.lock() {
+            Some(UpstreamResponse::Stream { head, .. }) => Some(strip_content_length(head.clone())),
+            _ => None,
+        }
+    }
+
+    /// The provider's response, or `None` if it was not called.
+    pub(super) fn take_response(&self) -> Option<UpstreamResponse> {
+        self.answer.lock().take()
+    }
+
+    async fn forward(&self, provider: &UpstreamProvider, procedure: &'static str) -> Result<Response, CallError> {
+        let request = self.request.lock().take();
+        let request =
+            request.ok_or_else(|| internal_error(format!("the {procedure} request was already forwarded")))?;
+        match body::forward(provider.channel(), request).await {
+            Ok(response) => Ok(response),
+            Err(status) => Err(self.connection_lost(provider, procedure, status).await),
+        }
+    }
+
+    async fn connection_lost(&self, provider: &UpstreamProvider, procedure: &'static str, status: Status) -> CallError {
+        *self.answer.lock() = Some(UpstreamResponse::Disconnected(status.clone()));
+        provider.client().status_to_error(procedure, status).await
+    }
+
+    fn with_stream<T: Default>(
+        &self,
+        work: impl FnOnce(&mut VecDeque<QueuedMessage>, &mut Option<HeaderMap>) -> T,
+    ) -> T {
+        match &mut *self.answer.lock() {
+            Some(UpstreamResponse::Stream { waiting, trailers, .. }) => work(waiting, trailers),
+            _ => T::default(),
+        }
+    }
+}
+
+impl UpstreamResponse {
+    /// The original response with the layers' diagnostics appended. `more` wraps them in a message.
+    pub(super) fn into_response<R: Message>(
+        self,
+        diagnostics: Diagnostics,
+        more: impl FnOnce(Vec<pb::Diagnostic>) -> R,
+    ) -> Response {
+        match self {
+            Self::Unary { head, received: body::BufferedBody { message: Some(Ok(message)), trailers, .. }, said }
+                if diagnostics.len() > said =>
+            {
+                let more = more(wire6::diagnostics(added_diagnostics(diagnostics, said))).encode_to_vec();
+                append_fields(head, &message, &more, trailers)
+            }
+            other => other.into_original(),
+        }
+    }
+
+    /// The unmodified response.
+    pub(super) fn into_original(self) -> Response {
+        match self {
+            Self::Disconnected(status) => status.into_http(),
+            Self::Unary { head, received, .. } => body::build_response(head, received.bytes, received.trailers),
+            Self::Stream { head, .. } => body::build_response(head, Bytes::new(), Some(body::ok_trailers())),
+        }
+    }
+}
+
+/// Appends fields to an encoded message.
+pub(super) fn append_fields(
+    head: response::Parts,
+    message: &[u8],
+    more: &[u8],
+    trailers: Option<HeaderMap>,
+) -> Response {
+    match frames::encode_frame(message, more) {
+        Ok(bytes) => body::build_response(strip_content_length(head), bytes, trailers),
+        Err(status) => status.into_http(),
+    }
+}
+
+/// Removes the content length, because the body may have grown.
+fn strip_content_length(mut head: response::Parts) -> response::Parts {
+    head.headers.remove(http::header::CONTENT_LENGTH);
+    head
+}
+
+/// The diagnostics that the layers added.
+fn added_diagnostics(diagnostics: Diagnostics, said: usize) -> Diagnostics {
+    diagnostics.into_iter().skip(said).collect()
+}
+
+fn diagnostic_count(event: &InvokeActionEvent) -> usize {
+    match event {
+        InvokeActionEvent::Progress(_) => 0,
+        InvokeActionEvent::Completed(diagnostics) => diagnostics.len(),
+    }
+}
+
+fn internal_error(message: String) -> CallError {
+    CallError::Internal { message }
+}

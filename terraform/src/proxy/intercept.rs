@@ -1,0 +1,142 @@
+//! The RPCs that pass through an observer's layers.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Type;
+use denobridge_core::provider::InvokeActionEvent;
+use denobridge_core::{Call, Provider};
+use futures::StreamExt as _;
+use futures::stream;
+use http_body::Frame;
+use prost::Message as _;
+use tonic::Status;
+
+use super::body::{self, Request, Response};
+use super::call::ProxiedCall;
+use super::relay::Interceptor;
+use crate::proto::tfplugin6 as pb;
+use crate::wire6::{self, Component, ComponentKind};
+
+/// Handles a unary RPC: calls the layers and returns the response from the provider or a layer.
+macro_rules! intercept_unary {
+    ($observed:ident, $request:ident, $procedure:ident, |$asked:ident, $response:ident| $own:expr) => {{
+        let BufferedRequest { passing, message } = buffer_request($request).await?;
+        let $asked = pb::$procedure::Request::decode(message).map_err(decode_error)?;
+        let asked = $asked.clone().into();
+        let call = $observed.new_call(&passing);
+        let answered = $observed.mounted.$procedure(&call, asked).await;
+        // Some responses only contain diagnostics.
+        #[allow(clippy::needless_update)]
+        let more = |diagnostics| pb::$procedure::Response { diagnostics, ..Default::default() };
+        Ok(match (passing.take_response(), answered) {
+            (Some(answer), Ok($response)) => answer.into_response($response.diagnostics, more),
+            (Some(answer), Err(_)) => answer.into_original(),
+            (None, Ok($response)) => body::local_response(&$own),
+            (None, Err(error)) => body::error_to_status(&error).into_http(),
+        })
+    }};
+}
+
+/// Handles a unary RPC whose response is encoded using a component's types.
+macro_rules! intercept_typed {
+    ($observed:ident, $request:ident, $procedure:ident, $kind:ident) => {
+        intercept_unary!($observed, $request, $procedure, |asked, response| {
+            wire6::$procedure(response, &*$observed.component(ComponentKind::$kind, &asked.type_name).await)
+        })
+    };
+}
+
+impl Interceptor {
+    /// Whether layers observe this RPC, given its name in either protocol.
+    pub(super) fn is_observed(procedure: &str) -> bool {
+        matches!(
+            procedure,
+            "ConfigureProvider"
+                | "Configure"
+                | "ReadResource"
+                | "PlanResourceChange"
+                | "ApplyResourceChange"
+                | "ImportResourceState"
+                | "ReadDataSource"
+                | "OpenEphemeralResource"
+                | "InvokeAction"
+        )
+    }
+
+    /// Handles an observed RPC. Both protocols use the same messages.
+    pub(super) async fn handle_request(&self, procedure: &str, request: Request) -> Result<Response, Status> {
+        match procedure {
+            "ConfigureProvider" | "Configure" => {
+                intercept_unary!(self, request, configure_provider, |asked, response| {
+                    let _ = asked;
+                    pb::configure_provider::Response { diagnostics: wire6::diagnostics(response.diagnostics) }
+                })
+            }
+            "ImportResourceState" => intercept_unary!(self, request, import_resource_state, |asked, response| {
+                // An object that a layer imports has the requested type.
+                let component = self.component(ComponentKind::Resource, &asked.type_name).await;
+                wire6::import_resource_state(response, |_| Some(Arc::clone(&component)))
+            }),
+            "ReadResource" => intercept_typed!(self, request, read_resource, Resource),
+            "PlanResourceChange" => intercept_typed!(self, request, plan_resource_change, Resource),
+            "ApplyResourceChange" => intercept_typed!(self, request, apply_resource_change, Resource),
+            "ReadDataSource" => intercept_typed!(self, request, read_data_source, DataSource),
+            "OpenEphemeralResource" => intercept_typed!(self, request, open_ephemeral_resource, EphemeralResource),
+            _ => self.invoke_action(request).await,
+        }
+    }
+
+    /// Forwards an action's events as they arrive.
+    async fn invoke_action(&self, request: Request) -> Result<Response, Status> {
+        let BufferedRequest { passing, message } = buffer_request(request).await?;
+        let asked = pb::invoke_action::Request::decode(message).map_err(decode_error)?;
+        let answered = self.mounted.invoke_action(&self.new_call(&passing), asked.into()).await;
+        let events = match answered {
+            Ok(answer) => answer.events,
+            Err(error) => {
+                let original = passing.take_response().map(|answer| answer.into_original());
+                return Ok(original.unwrap_or_else(|| body::error_to_status(&error).into_http()));
+            }
+        };
+        let head = passing.head().unwrap_or_else(body::local_response_head);
+        let at_end = Arc::clone(&passing);
+        let events = events.map(move |event: InvokeActionEvent| Frame::data(passing.encode_event(event)));
+        let end = stream::once(async move {
+            let (rest, trailers) = at_end.take_remaining();
+            stream::iter([Frame::data(rest), Frame::trailers(trailers)])
+        });
+        Ok(body::streaming_response(head, events.chain(end.flatten())))
+    }
+
+    fn new_call(&self, passing: &Arc<ProxiedCall>) -> Call {
+        Call::new().with_log(Arc::clone(&self.log)).with_extension(Arc::clone(passing))
+    }
+
+    /// The component's types. Without a schema, layers can only return diagnostics, and nulls encode the same in every
+    /// type.
+    async fn component(&self, kind: ComponentKind, type_name: &str) -> Arc<Component> {
+        match self.provider.client().types(&Call::new(), kind, type_name).await {
+            Ok(types) => types.component,
+            Err(_) => Arc::new(Component { ty: Type::Dynamic, identity: None }),
+        }
+    }
+}
+
+/// A request whose message was read.
+struct BufferedRequest {
+    passing: Arc<ProxiedCall>,
+    message: bytes::Bytes,
+}
+
+/// Reads a request's message while preserving the original request.
+async fn buffer_request(request: Request) -> Result<BufferedRequest, Status> {
+    let (head, body) = request.into_parts();
+    let received = body::receive(&head.headers, body).await?;
+    let message = received.message.ok_or_else(|| Status::internal("the request is empty"))??;
+    let passing = Arc::new(ProxiedCall::new(Request::from_parts(head, body::from_bytes(received.bytes))));
+    Ok(BufferedRequest { passing, message })
+}
+
+fn decode_error(error: prost::DecodeError) -> Status {
+    Status::internal(format!("failed to decode the request: {error}"))
+}

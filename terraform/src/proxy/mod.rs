@@ -1,0 +1,98 @@
+//! A gRPC proxy between a host and a provider. The host launches the proxy, which launches the provider.
+//!
+//! Headers, messages and trailers are forwarded unchanged, even for unknown RPCs. For the RPCs that an [`Observer`] can
+//! inspect, the proxy decodes a copy and calls the observer's `Provider` layers. When the call reaches the innermost
+//! provider, the proxy forwards the original request. It returns the original response plus any diagnostics that the
+//! layers added, and discards their other changes. A layer can also respond without calling the provider.
+//!
+//! | Request | Handling |
+//! |---|---|
+//! | ConfigureProvider, ReadResource, PlanResourceChange, ApplyResourceChange, ImportResourceState, ReadDataSource, OpenEphemeralResource, InvokeAction | passed through the layers |
+//! | GetProviderSchema, GetMetadata | forwarded; the destroy plan capability is added if the observer needs it |
+//! | StopProvider | forwarded, and the observer is notified |
+//! | Shutdown | the observer finishes, the provider shuts down, then the proxy responds |
+//! | all others | forwarded |
+
+mod body;
+mod call;
+mod frames;
+mod intercept;
+mod relay;
+mod upstream;
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use denobridge_core::Provider;
+use thiserror::Error;
+
+use crate::launch::{self, LaunchError, LaunchOptions, Listener, PluginConnection};
+use crate::serve::{PluginEndpoint, ServeError};
+use relay::Relay;
+
+/// Inspects the calls that pass through the proxy.
+#[async_trait]
+pub trait Observer: Send + Sync {
+    /// Wraps the provider in the observer's layers. They can respond in its place or append diagnostics to its
+    /// responses. Other changes are discarded.
+    fn mount(&self, provider: Arc<dyn Provider>) -> Arc<dyn Provider>;
+
+    /// Whether the layers need destroy plans, which Terraform only requests from providers that declare the capability.
+    /// If the provider does not, the layers must respond in its place.
+    fn wants_plans_of_deletions(&self) -> bool {
+        false
+    }
+
+    /// Called when the host requests cancellation.
+    async fn stopping(&self) {}
+
+    /// Called after the last request, while the provider is still running. The provider is shut down within
+    /// [`FAREWELL_LIMIT`](crate::FAREWELL_LIMIT).
+    async fn finish(&self) {}
+}
+
+/// The provider to proxy and its observer.
+pub struct ProxyOptions {
+    /// The last part of the provider's source address, which names it in log settings (`TF_LOG_PROVIDER_RANDOM`).
+    pub provider_type: String,
+    /// How to launch the provider, which inherits stderr and the environment.
+    pub launch: LaunchOptions,
+    /// The observer. Without one, calls are only forwarded.
+    pub observer: Option<Arc<dyn Observer>>,
+}
+
+/// An error running the proxy.
+#[derive(Debug, Error)]
+pub enum ProxyError {
+    /// The host cannot be served.
+    #[error(transparent)]
+    Serve(#[from] ServeError),
+    /// The provider did not start.
+    #[error(transparent)]
+    Launch(#[from] LaunchError),
+}
+
+/// Proxies between the host that started this process and a provider, until shutdown.
+///
+/// The provider starts before the handshake, so the host sees its output and an early exit if it fails. The handshake
+/// reports the provider's protocol version. Requires a Tokio runtime.
+///
+/// # Errors
+/// The process was not started by a host, the provider fails to start, or the server fails.
+pub async fn proxy(options: ProxyOptions) -> Result<(), ProxyError> {
+    let ProxyOptions { provider_type, mut launch, observer } = options;
+    let endpoint = PluginEndpoint::open().await?;
+    launch.listener = Listener::Host;
+    if !endpoint.host_versions().is_empty() {
+        let offered: Vec<String> = endpoint.host_versions().iter().map(u32::to_string).collect();
+        launch.environment.push(("PLUGIN_PROTOCOL_VERSIONS".into(), offered.join(",").into()));
+    }
+    let PluginConnection { protocol, channel, process } = launch::connect(&launch).await?;
+    let foreign = upstream::UpstreamProvider::new(launch.name, protocol, channel, process, launch.stop_grace);
+    let relay =
+        Relay::new(foreign, observer, PluginEndpoint::log_sink(&provider_type), endpoint.shutdown_token().clone());
+    let served = endpoint.serve(protocol, relay.clone()).await;
+    // Does nothing if the host already requested shutdown.
+    relay.close().await;
+    Ok(served?)
+}

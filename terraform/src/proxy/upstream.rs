@@ -1,0 +1,88 @@
+//! The innermost provider of the proxy, which forwards the host's original requests.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use denobridge_core::provider::{
+    ApplyResourceChangeRequest, ApplyResourceChangeResponse, ConfigureProviderRequest, ConfigureProviderResponse,
+    ImportResourceStateRequest, ImportResourceStateResponse, InvokeActionRequest, InvokeActionResponse, Layer,
+    OpenEphemeralResourceRequest, OpenEphemeralResourceResponse, PlanResourceChangeRequest, PlanResourceChangeResponse,
+    ReadDataSourceRequest, ReadDataSourceResponse, ReadResourceRequest, ReadResourceResponse,
+};
+use denobridge_core::schema::SchemaCatalog;
+use denobridge_core::{Call, CallError, Provider};
+use tonic::transport::Channel;
+
+use super::call::ProxiedCall;
+use crate::client::ForeignProvider;
+use crate::launch::Process;
+use crate::proto::tfplugin6 as pb;
+
+/// Forwards calls that carry a [`ProxiedCall`] unchanged. Layers can also make their own calls, for example for the schema.
+#[derive(Clone)]
+pub(super) struct UpstreamProvider {
+    foreign: Arc<ForeignProvider>,
+    channel: Channel,
+}
+
+impl UpstreamProvider {
+    pub(super) fn new(name: String, protocol: u32, channel: Channel, process: Process, stop_grace: Duration) -> Self {
+        let foreign = ForeignProvider::new(name, protocol, channel.clone(), Some(process), stop_grace);
+        Self { foreign: Arc::new(foreign), channel }
+    }
+
+    pub(super) fn client(&self) -> &ForeignProvider {
+        &self.foreign
+    }
+
+    pub(super) fn channel(&self) -> &Channel {
+        &self.channel
+    }
+}
+
+macro_rules! forward_methods {
+    ($($procedure:ident $name:literal ($request:ident) -> $response:ident;)*) => {
+        #[async_trait]
+        impl Layer for UpstreamProvider {
+            fn inner(&self) -> &dyn Provider {
+                &*self.foreign
+            }
+
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                self.foreign.schema_catalog(call).await
+            }
+
+            $(
+                async fn $procedure(&self, call: &Call, request: $request) -> Result<$response, CallError> {
+                    let Some(passing) = call.extension::<ProxiedCall>() else {
+                        return self.foreign.$procedure(call, request).await;
+                    };
+                    let said = |answer: &pb::$procedure::Response| answer.diagnostics.len();
+                    Ok(passing.forward_unary(self, $name, said).await?.into())
+                }
+            )*
+
+            async fn invoke_action(
+                &self,
+                call: &Call,
+                request: InvokeActionRequest,
+            ) -> Result<InvokeActionResponse, CallError> {
+                match call.extension::<ProxiedCall>() {
+                    Some(passing) => Ok(InvokeActionResponse { events: passing.forward_stream(self).await? }),
+                    None => self.foreign.invoke_action(call, request).await,
+                }
+            }
+        }
+    };
+}
+
+forward_methods! {
+    configure_provider "ConfigureProvider" (ConfigureProviderRequest) -> ConfigureProviderResponse;
+    read_resource "ReadResource" (ReadResourceRequest) -> ReadResourceResponse;
+    plan_resource_change "PlanResourceChange" (PlanResourceChangeRequest) -> PlanResourceChangeResponse;
+    apply_resource_change "ApplyResourceChange" (ApplyResourceChangeRequest) -> ApplyResourceChangeResponse;
+    import_resource_state "ImportResourceState" (ImportResourceStateRequest) -> ImportResourceStateResponse;
+    read_data_source "ReadDataSource" (ReadDataSourceRequest) -> ReadDataSourceResponse;
+    open_ephemeral_resource "OpenEphemeralResource" (OpenEphemeralResourceRequest) -> OpenEphemeralResourceResponse;
+}

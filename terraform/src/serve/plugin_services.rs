@@ -1,0 +1,108 @@
+//! go-plugin's auxiliary services: health, controller, stdio and broker.
+
+use std::pin::Pin;
+
+use futures::stream::{self, BoxStream, Stream, StreamExt as _};
+use tokio_util::sync::CancellationToken;
+use tonic::{Request, Response, Status, Streaming, async_trait};
+
+use super::{FAREWELL_LIMIT, ShutdownHook};
+use crate::proto::health::health_check_response::ServingStatus;
+use crate::proto::health::{
+    HealthCheckRequest, HealthCheckResponse, HealthListRequest, HealthListResponse, health_server,
+};
+use crate::proto::plugin::{ConnInfo, Empty, StdioData, grpc_broker_server, grpc_controller_server, grpc_stdio_server};
+
+/// The service name in go-plugin health checks.
+const PLUGIN_SERVICE: &str = "plugin";
+
+/// Implements all four services. Their streams close at shutdown, which they would otherwise block.
+#[derive(Clone)]
+pub(super) struct PluginServices {
+    /// Cancelled by `Shutdown` and by every other shutdown trigger.
+    pub ending: CancellationToken,
+    /// Runs before the response to `Shutdown`.
+    pub farewell: Option<ShutdownHook>,
+}
+
+type BoxResult<T> = BoxStream<'static, Result<T, Status>>;
+
+impl PluginServices {
+    /// A stream that yields `first`, then stays open until shutdown.
+    fn stream_until_shutdown<T: Send + 'static>(&self, first: Option<T>) -> BoxResult<T> {
+        let ending = self.ending.clone();
+        let end = stream::once(async move { ending.cancelled_owned().await }).filter_map(|()| async { None });
+        stream::iter(first.map(Ok)).chain(end).boxed()
+    }
+}
+
+/// An empty name means the server as a whole.
+fn is_known_service(service: &str) -> bool {
+    service.is_empty() || service == PLUGIN_SERVICE
+}
+
+fn serving_response() -> HealthCheckResponse {
+    HealthCheckResponse { status: ServingStatus::Serving.into() }
+}
+
+#[async_trait]
+impl health_server::Health for PluginServices {
+    async fn check(&self, request: Request<HealthCheckRequest>) -> Result<Response<HealthCheckResponse>, Status> {
+        if is_known_service(&request.get_ref().service) {
+            Ok(Response::new(serving_response()))
+        } else {
+            Err(Status::not_found("unknown service"))
+        }
+    }
+
+    async fn list(&self, _: Request<HealthListRequest>) -> Result<Response<HealthListResponse>, Status> {
+        let statuses = [("", serving_response()), (PLUGIN_SERVICE, serving_response())];
+        Ok(Response::new(HealthListResponse {
+            statuses: statuses.map(|(name, status)| (name.to_owned(), status)).into(),
+        }))
+    }
+
+    type WatchStream = BoxResult<HealthCheckResponse>;
+
+    async fn watch(&self, request: Request<HealthCheckRequest>) -> Result<Response<Self::WatchStream>, Status> {
+        let unknown = HealthCheckResponse { status: ServingStatus::ServiceUnknown.into() };
+        let status = if is_known_service(&request.get_ref().service) { serving_response() } else { unknown };
+        Ok(Response::new(self.stream_until_shutdown(Some(status))))
+    }
+}
+
+#[async_trait]
+impl grpc_controller_server::GrpcController for PluginServices {
+    async fn shutdown(&self, _: Request<Empty>) -> Result<Response<Empty>, Status> {
+        if let Some(farewell) = &self.farewell {
+            // Unfinished work is abandoned after the timeout.
+            let _ = tokio::time::timeout(FAREWELL_LIMIT, farewell()).await;
+        }
+        self.ending.cancel();
+        Ok(Response::new(Empty {}))
+    }
+}
+
+#[async_trait]
+impl grpc_stdio_server::GrpcStdio for PluginServices {
+    type StreamStdioStream = BoxResult<StdioData>;
+
+    /// Nothing is ever sent: logs go to standard error, which the host reads anyway.
+    async fn stream_stdio(&self, _: Request<()>) -> Result<Response<Self::StreamStdioStream>, Status> {
+        Ok(Response::new(self.stream_until_shutdown(None)))
+    }
+}
+
+#[async_trait]
+impl grpc_broker_server::GrpcBroker for PluginServices {
+    type StartStreamStream = Pin<Box<dyn Stream<Item = Result<ConnInfo, Status>> + Send>>;
+
+    /// Providers do not broker connections, so the host's messages are discarded.
+    async fn start_stream(
+        &self,
+        request: Request<Streaming<ConnInfo>>,
+    ) -> Result<Response<Self::StartStreamStream>, Status> {
+        let announcements = request.into_inner().filter_map(|_| async { None });
+        Ok(Response::new(Box::pin(announcements.take_until(self.ending.clone().cancelled_owned()))))
+    }
+}

@@ -1,0 +1,72 @@
+//! Signal handling and shutdown triggers other than the `Shutdown` RPC.
+
+use std::time::Duration;
+
+use denobridge_process::signals::Signals;
+use tokio_util::sync::CancellationToken;
+
+use super::connection::OpenConnections;
+
+/// How often to check that the host is still running.
+#[cfg(unix)]
+const HOST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Ignores interrupts. A terminal sends Ctrl-C to both processes, and the host decides how to stop running calls.
+pub(super) fn ignore_interrupts() {
+    let Ok(mut interrupts) = Signals::interrupts() else { return };
+    tokio::spawn(async move {
+        loop {
+            interrupts.next().await;
+        }
+    });
+}
+
+/// Cancels `ending` on an interrupt.
+pub(super) fn cancel_on_interrupt(ending: CancellationToken) {
+    let Ok(mut interrupts) = Signals::interrupts() else { return };
+    tokio::spawn(async move {
+        interrupts.next().await;
+        ending.cancel();
+    });
+}
+
+/// Cancels `ending` on a request to terminate.
+pub(super) fn cancel_on_termination(ending: CancellationToken) {
+    #[cfg(unix)]
+    {
+        use tokio::signal::unix::{SignalKind, signal};
+        let Ok(mut terminations) = signal(SignalKind::terminate()) else { return };
+        tokio::spawn(async move {
+            if terminations.recv().await.is_some() {
+                ending.cancel();
+            }
+        });
+    }
+    #[cfg(not(unix))]
+    let _ = ending;
+}
+
+/// Cancels `ending` when the host dies: the parent process has changed and no connection is open. Both conditions are
+/// needed, because a wrapper can start the plugin and exit.
+pub(super) fn cancel_on_host_exit(ending: CancellationToken, connections: OpenConnections) {
+    #[cfg(unix)]
+    tokio::spawn(async move {
+        let host = rustix::process::getppid();
+        let mut interval = tokio::time::interval(HOST_CHECK_INTERVAL);
+        interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                () = ending.cancelled() => return,
+                _ = interval.tick() => {}
+            }
+            if rustix::process::getppid() != host && connections.is_empty() {
+                ending.cancel();
+            }
+        }
+    });
+    #[cfg(not(unix))]
+    let _ = (ending, connections);
+}
+
+/// The shutdown timeout for calls and connections. Hosts kill the plugin after two seconds.
+pub(super) const DRAIN_TIMEOUT: Duration = Duration::from_millis(1_500);

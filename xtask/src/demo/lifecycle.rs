@@ -1,0 +1,154 @@
+//! The lifecycle that the demo runs under every host, and the checks after each step.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+/// The action that a host plans.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// No change.
+    None,
+    /// Create the resource.
+    Create,
+    /// Update it in place.
+    Update,
+    /// Replace it.
+    Replace,
+}
+
+/// The desired state of the file.
+#[derive(Clone)]
+pub struct DesiredFile {
+    /// The path. Changing it replaces the file.
+    pub path: PathBuf,
+    /// Its whole content.
+    pub content: String,
+    /// Its permission bits in octal, as the script takes them.
+    pub mode: String,
+}
+
+impl DesiredFile {
+    /// Converts to the script's `props`.
+    pub fn props(&self) -> Value {
+        json!({ "path": self.path, "content": self.content, "mode": self.mode })
+    }
+}
+
+/// One of the programs that can manage a script.
+pub trait Host {
+    /// The folder in which the managed files go.
+    fn folder(&self) -> &Path;
+    /// Refreshes the state and plans.
+    fn plan(&mut self, wanted: &DesiredFile) -> Result<Change>;
+    /// Applies the change.
+    fn apply(&mut self, wanted: &DesiredFile) -> Result<()>;
+    /// The script's outputs in the host's state, if the resource exists.
+    fn state(&mut self) -> Result<Option<Value>>;
+    /// Removes the resource from the state without deleting the file, then imports it by ID.
+    fn forget_and_import(&mut self, wanted: &DesiredFile) -> Result<()>;
+    /// Removes everything it manages.
+    fn destroy(&mut self) -> Result<()>;
+}
+
+/// The command and its subcommands, without options or arguments.
+pub fn subcommand(arguments: &[&str]) -> String {
+    let is_word = |argument: &&&str| argument.chars().all(|c| c.is_ascii_lowercase());
+    arguments.iter().take_while(is_word).copied().collect::<Vec<_>>().join(" ")
+}
+
+/// Runs the lifecycle.
+pub fn run_lifecycle(host: &mut dyn Host) -> Result<()> {
+    let first = host.folder().join("first.txt");
+    let mut wanted = DesiredFile { path: first.clone(), content: "hello\n".to_owned(), mode: "0644".to_owned() };
+
+    step("create");
+    change(host, &wanted, Change::Create)?;
+    expect_plan(host, &wanted, Change::None)?;
+
+    step("update in place");
+    wanted.content = "hello again\n".to_owned();
+    wanted.mode = "0600".to_owned();
+    change(host, &wanted, Change::Update)?;
+
+    step("replace");
+    wanted.path = host.folder().join("second.txt");
+    change(host, &wanted, Change::Replace)?;
+    expect_absent(&first)?;
+
+    step("drift: the file is edited externally");
+    std::fs::write(&wanted.path, "edited by hand\n").context("failed to edit the managed file")?;
+    change(host, &wanted, Change::Update)?;
+
+    step("drift: the file is deleted externally");
+    std::fs::remove_file(&wanted.path).context("failed to delete the managed file")?;
+    change(host, &wanted, Change::Create)?;
+
+    step("remove from state, then import by ID");
+    host.forget_and_import(&wanted)?;
+    expect_file(host, &wanted)?;
+    expect_plan(host, &wanted, Change::None)?;
+
+    step("destroy");
+    host.destroy()?;
+    expect_absent(&wanted.path)?;
+    ensure!(host.state()?.is_none(), "the file is still in the state");
+    Ok(())
+}
+
+fn step(title: &str) {
+    println!("  {title}");
+}
+
+fn change(host: &mut dyn Host, wanted: &DesiredFile, expected: Change) -> Result<()> {
+    expect_plan(host, wanted, expected)?;
+    host.apply(wanted)?;
+    expect_file(host, wanted)
+}
+
+fn expect_plan(host: &mut dyn Host, wanted: &DesiredFile, expected: Change) -> Result<()> {
+    let planned = host.plan(wanted)?;
+    ensure!(planned == expected, "planned {planned:?}, where {expected:?} is right");
+    println!("    ✓ plan: {planned:?}");
+    Ok(())
+}
+
+/// Checks that the file matches both the configuration and the state.
+fn expect_file(host: &mut dyn Host, wanted: &DesiredFile) -> Result<()> {
+    let shown = wanted.path.display();
+    let content = std::fs::read_to_string(&wanted.path).with_context(|| format!("failed to read {shown}"))?;
+    ensure!(content == wanted.content, "{shown} holds {content:?}, where {:?} is right", wanted.content);
+    expect_mode(wanted)?;
+    let state = host.state()?.context("the file is missing from the state")?;
+    let digest = hex::encode(Sha256::digest(&content));
+    ensure!(state["digest"] == digest, "the state has the digest {}, expected {digest}", state["digest"]);
+    let file_name = wanted.path.file_name().unwrap_or_default().to_string_lossy();
+    println!(
+        "    ✓ on disk: {file_name} contains {content:?}, mode {}, SHA-256 {}… matches the state",
+        wanted.mode,
+        &digest[..8]
+    );
+    Ok(())
+}
+
+#[cfg(unix)]
+fn expect_mode(wanted: &DesiredFile) -> Result<()> {
+    use std::os::unix::fs::PermissionsExt;
+    let mode = std::fs::metadata(&wanted.path)?.permissions().mode() & 0o7777;
+    let found = format!("{mode:04o}");
+    ensure!(found == wanted.mode, "{} has mode {found}, expected {}", wanted.path.display(), wanted.mode);
+    Ok(())
+}
+
+#[cfg(not(unix))]
+fn expect_mode(_wanted: &DesiredFile) -> Result<()> {
+    Ok(())
+}
+
+fn expect_absent(path: &Path) -> Result<()> {
+    ensure!(!path.exists(), "{} was not deleted", path.display());
+    println!("    ✓ on disk: {} is gone", path.file_name().unwrap_or_default().to_string_lossy());
+    Ok(())
+}

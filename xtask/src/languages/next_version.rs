@@ -1,0 +1,62 @@
+//! A later version of the example package with one more resource, for a program that uses both versions. Its SDKs are renamed
+//! to `@pulumi/infra-newer` (like an npm alias) and `pulumi_infra_newer` (a separate copy).
+
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use serde_json::Value;
+
+use super::packages::{Package, SCRIPTS};
+use super::{Language, Workspace, files};
+
+/// The name of its SDKs.
+pub const NAME: &str = "infra-newer";
+
+const VERSION: &str = "2.0.0";
+
+/// The additional resource, which imports neighbouring files in `tests/`.
+const ADDED_RESOURCE: &str = "tests/languages/newer";
+
+/// The Python module names of the two versions.
+const MODULES: [&str; 2] = ["pulumi_infra", "pulumi_infra_newer"];
+
+/// Generates its SDKs.
+pub fn generate(workshop: &Workspace<'_>) -> Result<Package> {
+    println!("generating {SCRIPTS} {VERSION} …");
+    let folder = workshop.path("examples/newer");
+    files::copy(&workshop.path("examples").join(SCRIPTS), &folder)?;
+    files::copy(&workshop.project.path(ADDED_RESOURCE), &folder)?;
+    files::copy(&workshop.project.path("tests/scripts"), &workshop.path("scripts"))?;
+    set_version(&folder.join("denobridge.json"))?;
+    let mut package = Package::from_scripts(workshop, NAME, &folder);
+    for language in [Language::Nodejs, Language::Python] {
+        package.generate(workshop, language)?;
+        ensure!(package.has_sdk(language), "failed to generate the SDKs of {NAME}: {:?}", package.refused);
+    }
+    let sdk = package.sdk(workshop, Language::Python);
+    let [module, newer] = MODULES.map(|module| sdk.join(module));
+    std::fs::rename(module, newer).context("the Python SDK has no module")?;
+    rename_module(&sdk)?;
+    Ok(package)
+}
+
+fn set_version(manifest: &Path) -> Result<()> {
+    let text = std::fs::read_to_string(manifest).context("failed to read denobridge.json")?;
+    let mut content: Value = serde_json::from_str(&text).context("denobridge.json is not JSON")?;
+    content["version"] = VERSION.into();
+    std::fs::write(manifest, content.to_string()).context("failed to write denobridge.json")
+}
+
+/// Renames the module in every file.
+fn rename_module(folder: &Path) -> Result<()> {
+    for path in files::sorted_entries(folder)? {
+        if path.is_dir() {
+            rename_module(&path)?;
+        } else if path.extension().is_some_and(|extension| extension == "py" || extension == "toml") {
+            let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
+            let [module, newer] = MODULES;
+            std::fs::write(&path, text.replace(module, newer)).context("failed to write an SDK")?;
+        }
+    }
+    Ok(())
+}

@@ -181,7 +181,7 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    pub fn new(
+    pub(crate) fn new(
         plugin: PluginIdentity,
         release: Option<Release>,
         environment: &Environment,
@@ -230,7 +230,7 @@ impl Source {
         Ok(Self { packages: Arc::new(ReleaseSource { release, plugin }), runtime, bridge: None })
     }
 
-    pub async fn shutdown(&self) {
+    pub(crate) async fn shutdown(&self) {
         let bridges = futures::future::join_all(self.bridge.iter().map(|bridge| bridge.shutdown()));
         futures::future::join(self.runtime.shutdown(), bridges).await;
     }

@@ -38,7 +38,7 @@ pub struct SidecarError {
 
 impl Sidecar {
     /// The sidecar file name for the provider `name`.
-    pub fn file_name(name: &str) -> String {
+    pub(crate) fn file_name(name: &str) -> String {
         format!("{name}.denobridge.json")
     }
 
@@ -46,7 +46,7 @@ impl Sidecar {
     ///
     /// # Errors
     /// Fails if the file is unreadable.
-    pub fn for_current_process() -> Result<Option<Self>, SidecarError> {
+    pub(crate) fn for_current_process() -> Result<Option<Self>, SidecarError> {
         let called = std::env::args_os().next().map(PathBuf::from);
         let ours = std::env::current_exe().ok();
         Self::locate(called.as_deref(), ours.as_deref())
@@ -56,7 +56,7 @@ impl Sidecar {
     ///
     /// # Errors
     /// Fails if the file is unreadable.
-    pub fn locate(called: Option<&Path>, ours: Option<&Path>) -> Result<Option<Self>, SidecarError> {
+    pub(crate) fn locate(called: Option<&Path>, ours: Option<&Path>) -> Result<Option<Self>, SidecarError> {
         let programs: Vec<&Path> = called.into_iter().chain(ours).collect();
         let Some(name) = programs.iter().find_map(|program| provider_name(program.file_name()?)) else {
             return Ok(None);
@@ -77,7 +77,7 @@ impl Sidecar {
     ///
     /// # Errors
     /// Fails if the content is invalid or has an unsupported format.
-    pub fn read<T: DeserializeOwned>(&self) -> Result<T, SidecarError> {
+    pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T, SidecarError> {
         #[derive(Deserialize)]
         struct FormatHeader {
             form: u32,
@@ -92,7 +92,7 @@ impl Sidecar {
     }
 
     /// Creates an error for this file.
-    pub fn error(&self, reason: impl ToString) -> SidecarError {
+    pub(crate) fn error(&self, reason: impl ToString) -> SidecarError {
         SidecarError { path: self.path.clone(), reason: reason.to_string() }
     }
 }

@@ -13,10 +13,10 @@ use xtask::tools::{self, Paths, Tool};
 use crate::samples::Samples;
 
 /// The package with the measured providers and the protocol clients.
-pub const PROGRAMS: &str = "denobridge-bench-programs";
+pub(crate) const PROGRAMS: &str = "denobridge-bench-programs";
 
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// The number of times to repeat each measurement. Tables show the median.
     #[arg(long, default_value = "3")]
     rounds: NonZeroUsize,
@@ -38,14 +38,14 @@ pub struct Options {
 }
 
 /// One run of the benchmarks.
-pub struct Bench {
+pub(crate) struct Bench {
     pub project: Project,
     options: Options,
     scratch: TempDir,
 }
 
 impl Bench {
-    pub fn new(mut options: Options) -> Result<Self> {
+    pub(crate) fn new(mut options: Options) -> Result<Self> {
         for path in [&mut options.binary, &mut options.baseline].into_iter().flatten() {
             *path = path.canonicalize().with_context(|| format!("failed to find {}", path.display()))?;
         }
@@ -54,21 +54,21 @@ impl Bench {
     }
 
     /// Applies `--scale` to the size of a workload.
-    pub fn scaled(&self, size: u32) -> usize {
+    pub(crate) fn scaled(&self, size: u32) -> usize {
         (f64::from(size) * self.options.scale).round().max(1.0) as usize
     }
 
-    pub fn rounds(&self) -> usize {
+    pub(crate) fn rounds(&self) -> usize {
         self.options.rounds.get()
     }
 
     /// The `--time-limit`, in seconds.
-    pub fn time_limit(&self) -> u32 {
+    pub(crate) fn time_limit(&self) -> u32 {
         self.options.time_limit
     }
 
     /// Measures each case once per round.
-    pub fn compare<C, const N: usize>(
+    pub(crate) fn compare<C, const N: usize>(
         &self,
         cases: &[C; N],
         measure: impl FnMut(&C) -> Result<Value>,
@@ -77,32 +77,32 @@ impl Bench {
     }
 
     /// Installs the tools that are missing.
-    pub fn tools(&self, wanted: &[Tool]) -> Result<Paths> {
+    pub(crate) fn tools(&self, wanted: &[Tool]) -> Result<Paths> {
         tools::install(&self.project, wanted)
     }
 
     /// Creates an empty directory that lasts until the end of the run.
-    pub fn directory(&self) -> Result<PathBuf> {
+    pub(crate) fn directory(&self) -> Result<PathBuf> {
         Ok(tempfile::tempdir_in(&self.scratch)?.keep().canonicalize()?)
     }
 
     /// Builds a program whose own speed affects the results.
-    pub fn build(&self, package: &str, program: &str) -> Result<PathBuf> {
+    pub(crate) fn build(&self, package: &str, program: &str) -> Result<PathBuf> {
         self.project.build(package, program, if self.options.unoptimized { Profile::Dev } else { Profile::Dist })
     }
 
     /// The denobridge executable to compare with.
-    pub fn baseline(&self) -> Result<&Path> {
+    pub(crate) fn baseline(&self) -> Result<&Path> {
         self.options.baseline.as_deref().context("this workload requires --baseline")
     }
 
     /// The denobridge executable to measure.
-    pub fn binary(&self) -> Result<PathBuf> {
+    pub(crate) fn binary(&self) -> Result<PathBuf> {
         self.options.binary.clone().map_or_else(|| self.build("denobridge", "denobridge"), Ok)
     }
 
     /// Links denobridge into `directory` as a Pulumi plugin.
-    pub fn pulumi_plugin(&self, directory: &Path) -> Result<PathBuf> {
+    pub(crate) fn pulumi_plugin(&self, directory: &Path) -> Result<PathBuf> {
         install_binary(&self.binary()?, directory, "pulumi-resource-denobridge")
     }
 }

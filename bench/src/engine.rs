@@ -12,7 +12,7 @@ use xtask::tools::Paths;
 use crate::bench::{Bench, PROGRAMS};
 use crate::samples;
 
-pub struct Engine {
+pub(crate) struct Engine {
     program: PathBuf,
     path_variable: OsString,
     /// The working and home directory of the plugins.
@@ -22,7 +22,7 @@ pub struct Engine {
 }
 
 impl Engine {
-    pub fn new(bench: &Bench, tools: &Paths) -> Result<Self> {
+    pub(crate) fn new(bench: &Bench, tools: &Paths) -> Result<Self> {
         // The engine's own CPU time is not measured, so it reuses the build of the tests.
         let program = bench.project.build(PROGRAMS, "bridge-bench-engine", Profile::Dev)?;
         let directory = bench.directory()?;
@@ -31,12 +31,12 @@ impl Engine {
     }
 
     /// The directory that holds denobridge's schema cache.
-    pub fn cache(&self) -> PathBuf {
+    pub(crate) fn cache(&self) -> PathBuf {
         self.directory.join("cache")
     }
 
     /// Runs one of the engine's subcommands, isolated from the user's settings and credentials.
-    pub fn measure(&self, plugin: &Path, arguments: &[&dyn AsRef<OsStr>]) -> Result<Value> {
+    pub(crate) fn measure(&self, plugin: &Path, arguments: &[&dyn AsRef<OsStr>]) -> Result<Value> {
         let mut command = Command::new(&self.program);
         command.arg(plugin).args(arguments).current_dir(&self.directory).env_clear();
         command.env("PATH", &self.path_variable).env("HOME", &self.directory).env("DENOBRIDGE_CACHE", self.cache());

@@ -11,7 +11,7 @@ use crate::bench::Bench;
 use crate::usage;
 
 /// Calls `measure` with the line of JSON that `command` prints, while its servers are running.
-pub fn with_fixture<D: DeserializeOwned, T>(
+pub(crate) fn with_fixture<D: DeserializeOwned, T>(
     bench: &Bench,
     mut command: Command,
     measure: impl FnOnce(D) -> Result<T>,

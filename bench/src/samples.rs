@@ -8,11 +8,11 @@ use xtask::process;
 
 /// The measurements of one case: a JSON object for each round.
 #[derive(Default)]
-pub struct Samples(pub Vec<Value>);
+pub(crate) struct Samples(pub Vec<Value>);
 
 impl Samples {
     /// Alternates between the cases, so that background load affects all of them equally.
-    pub fn collect<C, const N: usize>(
+    pub(crate) fn collect<C, const N: usize>(
         rounds: usize,
         cases: &[C; N],
         mut measure: impl FnMut(&C) -> Result<Value>,
@@ -27,7 +27,7 @@ impl Samples {
     }
 
     /// The median of the number at `path`, such as `create/cpu_us`.
-    pub fn median(&self, path: &str) -> Result<f64> {
+    pub(crate) fn median(&self, path: &str) -> Result<f64> {
         let pointer = format!("/{path}");
         let values: Option<Vec<f64>> = self.0.iter().map(|round| round.pointer(&pointer)?.as_f64()).collect();
         let values = values.filter(|values| !values.is_empty());
@@ -37,13 +37,13 @@ impl Samples {
     }
 
     /// The median at `path`, divided by that of `baseline`.
-    pub fn ratio(&self, baseline: &Self, path: &str) -> Result<f64> {
+    pub(crate) fn ratio(&self, baseline: &Self, path: &str) -> Result<f64> {
         Ok(self.median(path)? / baseline.median(path)?)
     }
 }
 
 /// Runs a program that prints its measurements as JSON.
-pub fn from_command(command: &mut Command) -> Result<Value> {
+pub(crate) fn from_command(command: &mut Command) -> Result<Value> {
     let output = process::capture(command)?.success()?;
     serde_json::from_str(&output).with_context(|| format!("`{}` printed invalid JSON", process::command_line(command)))
 }

@@ -6,7 +6,7 @@ use anyhow::Result;
 
 use crate::samples::Samples;
 
-pub struct Table {
+pub(crate) struct Table {
     title: String,
     /// The measurement that each column shows.
     paths: Vec<String>,
@@ -23,18 +23,18 @@ struct Target {
 
 impl Table {
     /// Creates a table. Each column has a heading and a path for [`Samples::median`].
-    pub fn new(title: &str, columns: &[(&str, &str)]) -> Self {
+    pub(crate) fn new(title: &str, columns: &[(&str, &str)]) -> Self {
         let headings = std::iter::once("").chain(columns.iter().map(|column| column.0)).map(str::to_owned).collect();
         let paths = columns.iter().map(|column| column.1.to_owned()).collect();
         Self { title: title.to_owned(), paths, rows: vec![headings], targets: Vec::new() }
     }
 
-    pub fn row(&mut self, name: &str, samples: &Samples) -> Result<()> {
+    pub(crate) fn row(&mut self, name: &str, samples: &Samples) -> Result<()> {
         self.nested_row(name, samples, "")
     }
 
     /// Adds a row for the measurements in the object `part`.
-    pub fn nested_row(&mut self, name: &str, samples: &Samples, part: &str) -> Result<()> {
+    pub(crate) fn nested_row(&mut self, name: &str, samples: &Samples, part: &str) -> Result<()> {
         let mut row = vec![name.to_owned()];
         for path in &self.paths {
             row.push(format_rounded(samples.median(format!("{part}/{path}").trim_start_matches('/'))?));
@@ -44,12 +44,12 @@ impl Table {
     }
 
     /// Adds a value that must not exceed `limit`.
-    pub fn target(&mut self, name: &str, measured: f64, limit: f64) {
+    pub(crate) fn target(&mut self, name: &str, measured: f64, limit: f64) {
         self.targets.push(Target { name: name.to_owned(), measured, limit });
     }
 
     /// The number of missed targets.
-    pub fn missed_count(&self) -> usize {
+    pub(crate) fn missed_count(&self) -> usize {
         self.targets.iter().filter(|target| !target.is_met()).count()
     }
 }

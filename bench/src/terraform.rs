@@ -17,25 +17,25 @@ use crate::table::Table;
 use crate::usage;
 
 /// A resource script that does no work.
-pub const SCRIPT: &str = include_str!("scripts/resource.ts");
+pub(crate) const SCRIPT: &str = include_str!("scripts/resource.ts");
 
 /// The block header of a scripted resource.
-pub const RESOURCE: &str = r#"resource "denobridge_resource""#;
+pub(crate) const RESOURCE: &str = r#"resource "denobridge_resource""#;
 
 /// The Terraform commands of a lifecycle. The plan must be empty.
-pub const PHASES: [&str; 3] = ["apply", "plan", "destroy"];
+pub(crate) const PHASES: [&str; 3] = ["apply", "plan", "destroy"];
 
 /// The file that declares a configuration's integrations, if it has any.
-pub const INTEGRATIONS: &str = "integrations.json";
+pub(crate) const INTEGRATIONS: &str = "integrations.json";
 
 /// Terraform, with denobridge and the `time` provider installed.
-pub struct Terraform {
+pub(crate) struct Terraform {
     tools: Paths,
     cli_configuration: PathBuf,
 }
 
 impl Terraform {
-    pub fn new(bench: &Bench) -> Result<Self> {
+    pub(crate) fn new(bench: &Bench) -> Result<Self> {
         let tools = bench.tools(&[Tool::Terraform, Tool::Deno, Tool::TimeProvider])?;
         let directory = bench.directory()?;
         install_binary(&bench.binary()?, &directory, "terraform-provider-denobridge")?;
@@ -46,12 +46,12 @@ impl Terraform {
     }
 
     /// Returns the measurements of each phase.
-    pub fn lifecycle(&self, directory: &Path, parallelism: usize) -> Result<Value> {
+    pub(crate) fn lifecycle(&self, directory: &Path, parallelism: usize) -> Result<Value> {
         PHASES.into_iter().map(|phase| Ok((phase, self.measure(directory, phase, parallelism)?))).collect()
     }
 
     /// A command that finds Terraform on its PATH and uses the installed providers.
-    pub fn command(&self, program: &Path, directory: &Path) -> Result<Command> {
+    pub(crate) fn command(&self, program: &Path, directory: &Path) -> Result<Command> {
         let mut command = Command::new(program);
         isolate(&mut command, &self.cli_configuration);
         xtask::process::remove_variables(&mut command, &["DENOBRIDGE_"]);
@@ -82,7 +82,7 @@ impl Terraform {
 }
 
 /// Counts and clears the lines that the benchmark scripts append to a log when they start.
-pub fn take_deno_starts(directory: &Path) -> Result<usize> {
+pub(crate) fn take_deno_starts(directory: &Path) -> Result<usize> {
     let log = directory.join("starts.log");
     let starts = if log.exists() { std::fs::read_to_string(&log)?.lines().count() } else { 0 };
     std::fs::write(log, "")?;
@@ -90,7 +90,7 @@ pub fn take_deno_starts(directory: &Path) -> Result<usize> {
 }
 
 /// Creates a directory with `configuration` and the script `resource.ts`.
-pub fn project(bench: &Bench, configuration: &str) -> Result<PathBuf> {
+pub(crate) fn project(bench: &Bench, configuration: &str) -> Result<PathBuf> {
     let directory = bench.directory()?;
     std::fs::write(directory.join("main.tf"), configuration)?;
     std::fs::write(directory.join("resource.ts"), SCRIPT)?;
@@ -98,7 +98,7 @@ pub fn project(bench: &Bench, configuration: &str) -> Result<PathBuf> {
 }
 
 /// A configuration with `count` instances of a block that runs `script`.
-pub fn script_configuration(block: &str, count: usize, script: &str) -> String {
+pub(crate) fn script_configuration(block: &str, count: usize, script: &str) -> String {
     format!(
         r#"terraform {{
   required_providers {{
@@ -116,7 +116,7 @@ pub fn script_configuration(block: &str, count: usize, script: &str) -> String {
 }
 
 /// A table with a row for each phase of each named lifecycle.
-pub fn table(title: &str, names: &[&str], lifecycles: &[Samples]) -> Result<Table> {
+pub(crate) fn table(title: &str, names: &[&str], lifecycles: &[Samples]) -> Result<Table> {
     let columns = [
         ("total CPU, s", "cpu_s"),
         ("elapsed, s", "elapsed_s"),

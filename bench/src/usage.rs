@@ -9,10 +9,10 @@ use denobridge_bench_procfs::Process;
 use serde_json::{Value, json};
 use xtask::process;
 
-pub use kernel::adopt_orphans;
+pub(crate) use kernel::adopt_orphans;
 
 /// The cost and the output of a command.
-pub struct Usage {
+pub(crate) struct Usage {
     /// The user and system time of all processes.
     pub cpu: Duration,
     pub elapsed: Duration,
@@ -20,12 +20,12 @@ pub struct Usage {
 }
 
 impl Usage {
-    pub fn to_json(&self) -> Value {
+    pub(crate) fn to_json(&self) -> Value {
         json!({ "cpu_s": self.cpu.as_secs_f64(), "elapsed_s": self.elapsed.as_secs_f64() })
     }
 
     /// Verifies that the command printed `expected`.
-    pub fn expect_output(&self, expected: &str) -> Result<()> {
+    pub(crate) fn expect_output(&self, expected: &str) -> Result<()> {
         ensure!(self.stdout.contains(expected), "expected {expected:?} in the output:\n{}", self.stdout);
         Ok(())
     }
@@ -35,13 +35,17 @@ impl Usage {
 ///
 /// # Errors
 /// The command failed.
-pub fn measure(command: &mut Command, interval: Duration, observe: impl FnMut(Vec<Process>) + Send) -> Result<Usage> {
+pub(crate) fn measure(
+    command: &mut Command,
+    interval: Duration,
+    observe: impl FnMut(Vec<Process>) + Send,
+) -> Result<Usage> {
     let (usage, outcome) = measure_attempt(command, interval, observe)?;
     outcome.map(|()| usage)
 }
 
 /// Like [`measure`], but returns the command's failure together with its cost.
-pub fn measure_attempt(
+pub(crate) fn measure_attempt(
     command: &mut Command,
     interval: Duration,
     mut observe: impl FnMut(Vec<Process>) + Send,
@@ -65,7 +69,7 @@ pub fn measure_attempt(
 }
 
 /// Kills and reaps the children of this process, except `unrelated`. The Go bridge often leaves its provider running.
-pub fn kill_orphans(unrelated: &[Process]) -> Result<()> {
+pub(crate) fn kill_orphans(unrelated: &[Process]) -> Result<()> {
     while let Some(orphan) = children_except(unrelated).next() {
         kernel::kill_and_reap(orphan)?;
     }
@@ -86,18 +90,18 @@ mod kernel {
 
     use super::*;
 
-    pub fn adopt_orphans() -> Result<()> {
+    pub(crate) fn adopt_orphans() -> Result<()> {
         Ok(nix::sys::prctl::set_child_subreaper(true)?)
     }
 
-    pub fn kill_and_reap(child: Process) -> Result<()> {
+    pub(super) fn kill_and_reap(child: Process) -> Result<()> {
         let child = Pid::from_raw(child.0.try_into()?);
         kill(child, SIGKILL)?;
         waitpid(child, None)?;
         Ok(())
     }
 
-    pub fn cpu_of_reaped_children() -> Result<Duration> {
+    pub(super) fn cpu_of_reaped_children() -> Result<Duration> {
         let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
         Ok(Duration::from_micros((usage.user_time() + usage.system_time()).num_microseconds().try_into()?))
     }

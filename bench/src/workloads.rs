@@ -24,7 +24,7 @@ use crate::table::Table;
 
 /// Workloads from `script-calls` onwards need optimized builds of other programs, even with `--binary`, so they run last.
 #[derive(Clone, Copy, ValueEnum)]
-pub enum Workload {
+pub(crate) enum Workload {
     /// Startup time and idle memory of the Pulumi plugin, compared with the Go bridge.
     Start,
     /// Parameterize and GetSchema for the AWS provider, compared with the Go bridge.
@@ -66,7 +66,7 @@ pub enum Workload {
 }
 
 impl Workload {
-    pub fn run(self, bench: &Bench) -> Result<Table> {
+    pub(crate) fn run(self, bench: &Bench) -> Result<Table> {
         match self {
             Self::Start => start::run(bench),
             Self::Aws => schema::aws(bench),

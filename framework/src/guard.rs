@@ -20,18 +20,18 @@ pub(crate) struct HandlerLabel<'n> {
 
 impl HandlerLabel<'_> {
     /// Reports a result that violates a protocol rule.
-    pub fn violation(&self, violation: denobridge_core::planning::rules::Violation) -> Diagnostic {
+    pub(crate) fn violation(&self, violation: denobridge_core::planning::rules::Violation) -> Diagnostic {
         let path = violation.path.clone();
         self.error(format_args!("The provider returned an invalid result: {violation}.")).at(path)
     }
 
     /// The default summary for a failure.
-    pub fn failure_summary(&self) -> String {
+    pub(crate) fn failure_summary(&self) -> String {
         format!("Failed to {} {}", self.verb, self.component)
     }
 
     /// Reports a provider bug in this handler.
-    pub fn error(&self, what: impl std::fmt::Display) -> Diagnostic {
+    pub(crate) fn error(&self, what: impl std::fmt::Display) -> Diagnostic {
         Diagnostic::error(
             self.failure_summary(),
             format!("{what}\n\nThis is a bug in the provider. Report it to the provider developers."),

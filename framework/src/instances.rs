@@ -100,7 +100,7 @@ pub(crate) struct InstanceLocks(Mutex<HashMap<Instance, Weak<Turn<()>>>>);
 
 impl InstanceLocks {
     /// Acquires the object's lock. Different objects never block each other.
-    pub async fn acquire(&self, instance: Option<&Instance>) -> Option<OwnedMutexGuard<()>> {
+    pub(crate) async fn acquire(&self, instance: Option<&Instance>) -> Option<OwnedMutexGuard<()>> {
         let turn = {
             let mut turns = self.0.lock();
             let instance = instance?;

@@ -69,11 +69,11 @@ pub(crate) struct Rules {
 }
 
 impl Rules {
-    pub fn new(block: &Block, modifiers: Vec<PlanModifier>) -> Self {
+    pub(crate) fn new(block: &Block, modifiers: Vec<PlanModifier>) -> Self {
         Self::with_fields(block, modifiers, FieldRules::default())
     }
 
-    pub fn with_fields(block: &Block, modifiers: Vec<PlanModifier>, fields: FieldRules) -> Self {
+    pub(crate) fn with_fields(block: &Block, modifiers: Vec<PlanModifier>, fields: FieldRules) -> Self {
         Self {
             block: Arc::new(block.clone()),
             modifiers: modifiers.into(),
@@ -82,7 +82,7 @@ impl Rules {
     }
 
     /// Whether two states differ in their timeouts and in nothing else.
-    pub fn changes_only_timeouts(&self, prior: &Value, planned: &Value) -> bool {
+    pub(crate) fn changes_only_timeouts(&self, prior: &Value, planned: &Value) -> bool {
         let timeouts = self.fields.timeouts().and_then(|name| Some((name, prior.attribute(name)?)));
         timeouts.is_some_and(|(name, timeouts)| {
             !same_value(prior, planned)

@@ -42,7 +42,7 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    pub fn without_key(name: impl Into<String>) -> Self {
+    pub(crate) fn without_key(name: impl Into<String>) -> Self {
         Self { name: name.into(), key: None }
     }
 
@@ -68,7 +68,7 @@ pub(crate) struct Module(pub Vec<Step>);
 
 impl Module {
     /// Splits an address into its module path and the remaining steps.
-    pub fn split(text: &str) -> Option<(Self, Vec<Step>)> {
+    pub(crate) fn split(text: &str) -> Option<(Self, Vec<Step>)> {
         let mut steps: Vec<Step> = Vec::new();
         for step in parse_path(text)?.steps() {
             let key = match step {
@@ -92,16 +92,16 @@ impl Module {
         Some((module, rest.to_vec()))
     }
 
-    pub fn is_root(&self) -> bool {
+    pub(crate) fn is_root(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub fn without_keys(&self) -> Self {
+    pub(crate) fn without_keys(&self) -> Self {
         Self(self.0.iter().map(|step| Step::without_key(&step.name)).collect())
     }
 
     /// The path in the syntax of a state file, or `None` for the root module.
-    pub fn to_state_syntax(&self) -> Option<String> {
+    pub(crate) fn to_state_syntax(&self) -> Option<String> {
         self.to_string().strip_suffix('.').map(str::to_owned)
     }
 }
@@ -121,31 +121,31 @@ pub(crate) struct Address {
 }
 
 impl Address {
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let (module, steps) = Module::split(text)?;
         let [type_name, resource] = steps.try_into().ok()?;
         type_name.key.is_none().then_some(Self { module, type_name: type_name.name, resource })
     }
 
     /// The default Pulumi name: the address without its type, which the URN already has.
-    pub fn pulumi_name(&self) -> String {
+    pub(crate) fn pulumi_name(&self) -> String {
         format!("{}{}", self.module, self.resource)
     }
 
     /// The inverse of [`Self::pulumi_name`].
-    pub fn from_pulumi_name(name: &str, type_name: &str) -> Option<Self> {
+    pub(crate) fn from_pulumi_name(name: &str, type_name: &str) -> Option<Self> {
         let (module, steps) = Module::split(name)?;
         let [resource] = steps.try_into().ok()?;
         Some(Self { module, type_name: type_name.to_owned(), resource }).filter(|it| it.pulumi_name() == name)
     }
 
     /// The address of all instances of the resource in this module instance.
-    pub fn resource_address(&self) -> String {
+    pub(crate) fn resource_address(&self) -> String {
         format!("{}{}.{}", self.module, self.type_name, self.resource.name)
     }
 
     /// The address without any keys, as in the `dependencies` of a state file.
-    pub fn block_address(&self) -> String {
+    pub(crate) fn block_address(&self) -> String {
         format!("{}{}.{}", self.module.without_keys(), self.type_name, self.resource.name)
     }
 }
@@ -163,21 +163,21 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let (module, steps) = Module::split(text)?;
         let resource = if steps.is_empty() { None } else { Some(steps.try_into().ok()?) };
         Some(Self { module, resource })
     }
 
     /// Selects the instances of `pattern`, which may lack keys.
-    pub fn from_pattern(pattern: &Address) -> Self {
+    pub(crate) fn from_pattern(pattern: &Address) -> Self {
         Self {
             module: pattern.module.clone(),
             resource: Some([Step::without_key(&pattern.type_name), pattern.resource.clone()]),
         }
     }
 
-    pub fn selects(&self, address: &Address) -> bool {
+    pub(crate) fn selects(&self, address: &Address) -> bool {
         let (own, other) = (&self.module.0, &address.module.0);
         let is_inside = own.len() <= other.len() && own.iter().zip(other).all(|(own, other)| own.selects(other));
         is_inside

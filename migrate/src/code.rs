@@ -26,16 +26,16 @@ pub(crate) enum Part<'t> {
 }
 
 impl Expression {
-    pub fn code(code: impl ToString) -> Self {
+    pub(crate) fn code(code: impl ToString) -> Self {
         Self::Code(code.to_string())
     }
 
-    pub fn string(text: &str) -> Self {
+    pub(crate) fn string(text: &str) -> Self {
         Self::Code(quoted(text))
     }
 
     /// The concatenation of strings.
-    pub fn template(mut parts: Vec<Part<'_>>) -> Self {
+    pub(crate) fn template(mut parts: Vec<Part<'_>>) -> Self {
         parts.retain(|part| !matches!(part, Part::Text("")));
         let part = |(position, part): (usize, &Part<'_>)| match part {
             // A `$` before an interpolation would escape it.
@@ -52,7 +52,7 @@ impl Expression {
         }
     }
 
-    pub fn render(&self, depth: usize) -> String {
+    pub(crate) fn render(&self, depth: usize) -> String {
         let lines = |lines: Vec<String>| {
             let indent = "  ".repeat(depth);
             lines.iter().map(|line| format!("\n{indent}  {line}")).collect::<String>() + "\n" + &indent
@@ -84,37 +84,37 @@ impl Expression {
 pub(crate) struct Body(String);
 
 impl Body {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub fn attribute(&mut self, name: &str, value: &Expression) {
+    pub(crate) fn attribute(&mut self, name: &str, value: &Expression) {
         let _ = writeln!(self.0, "{name} = {}", value.render(0));
     }
 
     /// Adds a list of references or paths, unless it is empty.
-    pub fn references(&mut self, name: &str, items: impl IntoIterator<Item = impl ToString>) {
+    pub(crate) fn references(&mut self, name: &str, items: impl IntoIterator<Item = impl ToString>) {
         let items: Vec<_> = items.into_iter().map(Expression::code).collect();
         if !items.is_empty() {
             self.attribute(name, &Expression::List(items));
         }
     }
 
-    pub fn block(&mut self, kind: &str, labels: &[&str], content: &Self) {
+    pub(crate) fn block(&mut self, kind: &str, labels: &[&str], content: &Self) {
         let separator = if self.is_empty() { "" } else { "\n" };
         let labels: String = labels.iter().map(|label| format!(" {}", quoted(label))).collect();
         let lines: String = content.0.lines().map(|line| format!("  {line}").trim_end().to_owned() + "\n").collect();
         let _ = writeln!(self.0, "{separator}{kind}{labels} {{\n{lines}}}");
     }
 
-    pub fn append(&mut self, other: &Self) {
+    pub(crate) fn append(&mut self, other: &Self) {
         if !self.is_empty() && !other.is_empty() {
             self.0.push('\n');
         }
         self.0.push_str(&other.0);
     }
 
-    pub fn into_text(self) -> String {
+    pub(crate) fn into_text(self) -> String {
         self.0
     }
 }

@@ -33,29 +33,29 @@ pub(crate) struct Output {
 }
 
 impl Command {
-    pub fn new(program: &'static str, folder: &Path, subcommand: &str) -> Self {
+    pub(crate) fn new(program: &'static str, folder: &Path, subcommand: &str) -> Self {
         let mut process = std::process::Command::new(program);
         process.args(subcommand.split(' ')).current_dir(folder);
         process.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         Self { process, program, title: format!("{program} {subcommand}"), input: Vec::new() }
     }
 
-    pub fn arguments(mut self, arguments: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Self {
+    pub(crate) fn arguments(mut self, arguments: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Self {
         self.process.args(arguments);
         self
     }
 
-    pub fn variable(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
+    pub(crate) fn variable(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
         self.process.env(name, value);
         self
     }
 
-    pub fn input(self, input: impl Into<Vec<u8>>) -> Self {
+    pub(crate) fn input(self, input: impl Into<Vec<u8>>) -> Self {
         Self { input: input.into(), ..self }
     }
 
     /// Runs the command, and fails only if it cannot start.
-    pub async fn output(self) -> Result<Output> {
+    pub(crate) async fn output(self) -> Result<Output> {
         let Self { process, program, title, input } = self;
         let failed = |error: io::Error| match error.kind() {
             ErrorKind::NotFound => Error::new(format!("failed to run `{title}`: {program} is not on PATH")),
@@ -68,7 +68,7 @@ impl Command {
     }
 
     /// Runs the command, and returns its stdout if it succeeds.
-    pub async fn run(self) -> Result<String> {
+    pub(crate) async fn run(self) -> Result<String> {
         let output = self.output().await?;
         if output.succeeded { Ok(output.stdout) } else { Err(output.failure("")) }
     }
@@ -109,7 +109,7 @@ impl Drop for RunningCommand {
 
 impl Output {
     /// An error with `diagnostics` and stderr. It omits stdout, which may hold state.
-    pub fn failure(&self, diagnostics: &str) -> Error {
+    pub(crate) fn failure(&self, diagnostics: &str) -> Error {
         let lines = diagnostics.lines().chain(self.stderr.lines()).filter(|line| !line.trim().is_empty());
         Error::new(format!(
             "`{}` failed:{}",

@@ -16,17 +16,17 @@ pub(crate) struct Console {
 }
 
 impl Console {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { secrets: Secrets::default(), last_progress: Instant::now() }
     }
 
     /// Prints text that contains no values from a state. A closed pipe must not interrupt the migration.
-    pub fn print(&self, text: &str) {
+    pub(crate) fn print(&self, text: &str) {
         let _ = writeln!(std::io::stdout(), "{text}");
     }
 
     /// Prints a titled list, unless it is empty.
-    pub fn list(&self, title: &str, items: impl IntoIterator<Item = impl AsRef<str>>) {
+    pub(crate) fn list(&self, title: &str, items: impl IntoIterator<Item = impl AsRef<str>>) {
         let items: String =
             items.into_iter().map(|it| format!("\n  {}", it.as_ref().replace('\n', "\n    "))).collect();
         if !items.is_empty() {
@@ -35,20 +35,20 @@ impl Console {
     }
 
     /// Announces a step that may take long.
-    pub fn step(&mut self, message: &str) {
+    pub(crate) fn step(&mut self, message: &str) {
         self.last_progress = Instant::now();
         let _ = writeln!(std::io::stderr(), "{message}");
     }
 
     /// Reports the number of converted resources, at most once per interval.
-    pub fn report_progress(&mut self, done: usize, total: usize) {
+    pub(crate) fn report_progress(&mut self, done: usize, total: usize) {
         if done > 0 && self.last_progress.elapsed() >= PROGRESS_INTERVAL {
             self.step(&format!("Converted {done} of {total} resources"));
         }
     }
 
     /// Redacts an error, which may quote a provider or a tool.
-    pub fn redact_error(&self, error: &Error) -> Error {
+    pub(crate) fn redact_error(&self, error: &Error) -> Error {
         Error::new(self.secrets.mask(&error.0))
     }
 }

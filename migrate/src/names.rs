@@ -18,7 +18,7 @@ pub(crate) struct NameMap {
 }
 
 impl NameMap {
-    pub fn read(path: Option<&Path>) -> Result<Self> {
+    pub(crate) fn read(path: Option<&Path>) -> Result<Self> {
         let Some(path) = path else { return Ok(Self::default()) };
         let text = user_file::read_json(path).map_err(Error::io("read", path))?;
         let entries: BTreeMap<String, String> = serde_json::from_str(&text).map_err(|error| {
@@ -39,16 +39,16 @@ impl NameMap {
         Ok(map)
     }
 
-    pub fn pulumi_name(&self, address: &Address) -> Option<&String> {
+    pub(crate) fn pulumi_name(&self, address: &Address) -> Option<&String> {
         self.to_pulumi.get(address)
     }
 
-    pub fn address(&self, type_name: &str, urn: &str, name: &str) -> Option<&Address> {
+    pub(crate) fn address(&self, type_name: &str, urn: &str, name: &str) -> Option<&Address> {
         [urn, name].into_iter().find_map(|key| self.to_terraform.get(&(type_name.to_owned(), key.to_owned())))
     }
 
     /// A note for each entry that is not among `used`. Such an entry may be a typo.
-    pub fn unused<'a>(&self, used: impl IntoIterator<Item = &'a Address>) -> Vec<String> {
+    pub(crate) fn unused<'a>(&self, used: impl IntoIterator<Item = &'a Address>) -> Vec<String> {
         let used: HashSet<_> = used.into_iter().collect();
         let unused = self.to_pulumi.keys().filter(|address| !used.contains(address));
         unused.map(|address| format!("the name map's entry for {address} matches no selected resource")).collect()
@@ -63,16 +63,16 @@ pub(crate) struct Identifiers {
 }
 
 impl Identifiers {
-    pub fn reserve(&mut self, identifier: impl Into<String>) {
+    pub(crate) fn reserve(&mut self, identifier: impl Into<String>) {
         self.taken.entry(identifier.into()).or_insert(2);
     }
 
-    pub fn is_taken(&self, identifier: &str) -> bool {
+    pub(crate) fn is_taken(&self, identifier: &str) -> bool {
         self.taken.contains_key(identifier)
     }
 
     /// Returns `wanted`, with a numeric suffix if it is taken.
-    pub fn unique(&mut self, wanted: &str) -> String {
+    pub(crate) fn unique(&mut self, wanted: &str) -> String {
         let mut identifier = wanted.to_owned();
         while self.taken.contains_key(&identifier) {
             let suffix = self.taken.entry(wanted.to_owned()).or_default();

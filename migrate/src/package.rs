@@ -29,30 +29,30 @@ pub(crate) struct StoredParameter(Json);
 const LOCATIONS: [&str; 2] = ["/script", "/local/path"];
 
 impl StoredParameter {
-    pub fn decode(base64: &str) -> Option<Self> {
+    pub(crate) fn decode(base64: &str) -> Option<Self> {
         serde_json::from_slice(&STANDARD.decode(base64).ok()?).ok().map(Self)
     }
 
-    pub fn bytes(&self) -> Vec<u8> {
+    pub(crate) fn bytes(&self) -> Vec<u8> {
         self.0.to_string().into_bytes()
     }
 
-    pub fn encode(&self) -> String {
+    pub(crate) fn encode(&self) -> String {
         STANDARD.encode(self.bytes())
     }
 
     /// The source address of a provider from a registry.
-    pub fn provider_address(&self) -> Option<&str> {
+    pub(crate) fn provider_address(&self) -> Option<&str> {
         self.0["remote"]["url"].as_str()
     }
 
     /// The path or URL of a script package.
-    pub fn scripts(&self) -> Option<&str> {
+    pub(crate) fn scripts(&self) -> Option<&str> {
         self.0["script"].as_str()
     }
 
     /// The same package at another path.
-    pub fn with_location(mut self, path: &str) -> Self {
+    pub(crate) fn with_location(mut self, path: &str) -> Self {
         for pointer in LOCATIONS {
             if let Some(location) = self.0.pointer_mut(pointer) {
                 *location = path.into();
@@ -75,7 +75,7 @@ pub(crate) struct Plugin {
 
 impl Plugin {
     /// Generates the whole schema, which takes seconds for a large provider.
-    pub fn from_package(package: &ServedPackage) -> Result<Self> {
+    pub(crate) fn from_package(package: &ServedPackage) -> Result<Self> {
         #[derive(serde::Deserialize)]
         struct Schema {
             #[serde(default)]

@@ -27,7 +27,7 @@ pub(crate) struct Change {
 
 impl Change {
     /// Whether the source's change of the same resource includes this one. `translate` renames a property for the source.
-    pub fn is_part_of(&self, source: &Self, translate: impl Fn(&str) -> Option<String>) -> bool {
+    pub(crate) fn is_part_of(&self, source: &Self, translate: impl Fn(&str) -> Option<String>) -> bool {
         let is_shown = |property: &String| translate(property).is_some_and(|name| source.properties.contains(&name));
         match (self.action.as_str(), source.action.as_str()) {
             ("update" | "replace", "replace") => true,

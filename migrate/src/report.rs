@@ -17,7 +17,7 @@ pub(crate) struct Row {
 
 impl Row {
     /// Creates a row with the options that are paired with `true`.
-    pub fn new(
+    pub(crate) fn new(
         is_moved: bool,
         source: impl ToString,
         destination: impl ToString,
@@ -44,21 +44,21 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    pub fn block(&mut self, resource: impl ToString, reason: Error) {
+    pub(crate) fn block(&mut self, resource: impl ToString, reason: Error) {
         self.blocked.push((resource.to_string(), reason));
     }
 
-    pub fn warn(&mut self, warning: impl Into<String>) {
+    pub(crate) fn warn(&mut self, warning: impl Into<String>) {
         self.warnings.insert(warning.into());
     }
 
     /// Adds a warning that is printed once, with all resources that it applies to.
-    pub fn warn_for_resource(&mut self, resource: impl ToString, warning: String) {
+    pub(crate) fn warn_for_resource(&mut self, resource: impl ToString, warning: String) {
         self.affected.entry(warning).or_default().insert(resource.to_string());
     }
 
     /// Prints the report, and returns whether the migration should go on to write.
-    pub fn print_summary(&self, options: &Options, console: &Console) -> Result<bool> {
+    pub(crate) fn print_summary(&self, options: &Options, console: &Console) -> Result<bool> {
         if !self.rows.is_empty() {
             console.print(&self.render_table());
         }

@@ -10,19 +10,19 @@ pub(crate) struct WorkFolder(PathBuf);
 
 impl WorkFolder {
     /// Creates the folder, and the destination if necessary. Git ignores the folder.
-    pub fn create(destination: &Path) -> Result<Self> {
+    pub(crate) fn create(destination: &Path) -> Result<Self> {
         let path = destination.join(".denobridge-migrate");
         std::fs::create_dir_all(&path).map_err(Error::io("create", &path))?;
         std::fs::write(path.join(".gitignore"), "*\n").map_err(Error::io("write to", &path))?;
         Ok(Self(path))
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.0.join(name)
     }
 
     /// Writes a state to a new file that only its owner can read.
-    pub fn back_up(&self, state: &str) -> Result<PathBuf> {
+    pub(crate) fn back_up(&self, state: &str) -> Result<PathBuf> {
         let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let write = || -> std::io::Result<PathBuf> {
             let prefix = format!("backup-{seconds}-");

@@ -40,19 +40,19 @@ mod portable {
     use sysinfo::{Pid, Process, ProcessRefreshKind, ProcessesToUpdate, System, UpdateKind};
 
     /// A number that distinguishes a running process from earlier ones with the same ID.
-    pub fn start_time(id: u32) -> Option<u64> {
+    pub(super) fn start_time(id: u32) -> Option<u64> {
         read(id, ProcessRefreshKind::nothing(), Process::start_time)
     }
 
     /// The command line of a running process, including the program. Empty if it is unavailable.
-    pub fn arguments(id: u32) -> Vec<String> {
+    pub(super) fn arguments(id: u32) -> Vec<String> {
         let words = |process: &Process| process.cmd().iter().map(|word| word.to_string_lossy().into_owned()).collect();
         read(id, ProcessRefreshKind::nothing().with_cmd(UpdateKind::Always), words).unwrap_or_default()
     }
 
     /// The path of the program that a process runs.
     #[cfg_attr(target_os = "linux", allow(dead_code))]
-    pub fn executable(id: u32) -> Option<std::path::PathBuf> {
+    pub(super) fn executable(id: u32) -> Option<std::path::PathBuf> {
         read(id, ProcessRefreshKind::nothing().with_exe(UpdateKind::Always), |process| process.exe().map(Into::into))?
     }
 

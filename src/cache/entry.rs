@@ -40,7 +40,7 @@ impl SchemaCache {
     ///
     /// # Errors
     /// Fails if the size limit is invalid.
-    pub fn from_environment(environment: &Environment) -> Result<Option<Self>, String> {
+    pub(crate) fn from_environment(environment: &Environment) -> Result<Option<Self>, String> {
         let max_bytes = environment.variable(MAX_BYTES).map_or(Ok(DEFAULT_MAX_BYTES), |text| {
             text.parse().map_err(|_| {
                 format!(
@@ -55,14 +55,14 @@ impl SchemaCache {
 
     /// Returns `None` if the provider cannot be cached. Call this before the provider starts, so that the entry detects
     /// inputs that change during the start.
-    pub fn entry(self, inputs: SchemaInputs, log: Arc<dyn LogSink>) -> Option<Entry> {
+    pub(crate) fn entry(self, inputs: SchemaInputs, log: Arc<dyn LogSink>) -> Option<Entry> {
         Some(Entry { cache: self, key: inputs.key()?, inputs, is_invalidated: false, log })
     }
 }
 
 impl Entry {
     /// Forces a request to the provider, and removes the schemas cached for that provider in all environments.
-    pub fn invalidate(&mut self) {
+    pub(crate) fn invalidate(&mut self) {
         self.is_invalidated = true;
         let removed = self.cache.folder.files().and_then(|files| {
             files.iter().filter(|file| file.digest == self.key.provider).try_for_each(|file| file.remove())

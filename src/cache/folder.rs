@@ -22,7 +22,7 @@ pub(super) struct CachedFile {
 
 impl Folder {
     /// Lists entries and unfinished writes. Other files are ignored, because the user may choose any cache folder.
-    pub fn files(&self) -> io::Result<Vec<CachedFile>> {
+    pub(super) fn files(&self) -> io::Result<Vec<CachedFile>> {
         match fs::read_dir(&self.0) {
             Ok(entries) => Ok(entries.flatten().filter_map(|entry| CachedFile::from_entry(&entry)).collect()),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
@@ -31,7 +31,7 @@ impl Folder {
     }
 
     /// Removes the least recently modified files until the rest fit in `max_bytes`.
-    pub fn shrink_to(&self, max_bytes: u64) -> io::Result<()> {
+    pub(super) fn shrink_to(&self, max_bytes: u64) -> io::Result<()> {
         let mut files = self.files()?;
         files.sort_by_key(|file| Reverse(file.modified));
         let mut total = 0_u64;
@@ -57,7 +57,7 @@ impl CachedFile {
     }
 
     /// Removes the file. Processes that have it open can still read it.
-    pub fn remove(&self) -> io::Result<()> {
+    pub(super) fn remove(&self) -> io::Result<()> {
         match fs::remove_file(&self.path) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
             result => result,

@@ -7,7 +7,7 @@ use denobridge_deno::install::{CACHE_VARIABLE, cache_folder};
 
 /// Arguments of `denobridge cache`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     #[command(subcommand)]
     command: Command,
 }
@@ -23,7 +23,7 @@ enum Command {
 }
 
 /// Runs the subcommand.
-pub fn run(arguments: &Arguments) -> ExitCode {
+pub(super) fn run(arguments: &Arguments) -> ExitCode {
     super::print_outcome(report(&arguments.command))
 }
 

@@ -7,13 +7,13 @@ use clap_complete::Shell;
 
 /// Arguments of `denobridge completions`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     /// The shell to complete commands in.
     shell: Shell,
 }
 
 /// Prints the script that completes `command`.
-pub fn run(arguments: &Arguments, mut command: Command) -> ExitCode {
+pub(super) fn run(arguments: &Arguments, mut command: Command) -> ExitCode {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut command, "denobridge", &mut script);
     super::print_outcome(String::from_utf8(script))

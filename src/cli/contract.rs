@@ -7,13 +7,13 @@ use denobridge_scripts::contracts::Contract;
 
 /// Arguments of `denobridge contract`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     /// The kind of script.
     contract: Contract,
 }
 
 /// Prints the document.
-pub fn run(arguments: &Arguments) -> ExitCode {
+pub(super) fn run(arguments: &Arguments) -> ExitCode {
     print!("{}", arguments.contract.text());
     ExitCode::SUCCESS
 }

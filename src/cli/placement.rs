@@ -7,18 +7,18 @@ use std::path::{Path, PathBuf};
 use denobridge_process::files::copy_atomically;
 use denobridge_registry::Platform;
 
-pub const TERRAFORM_REGISTRY: &str = "registry.terraform.io";
-pub const OPENTOFU_REGISTRY: &str = "registry.opentofu.org";
+pub(super) const TERRAFORM_REGISTRY: &str = "registry.terraform.io";
+pub(super) const OPENTOFU_REGISTRY: &str = "registry.opentofu.org";
 
 /// The executable for this platform in an unpacked filesystem mirror. `folder` ends in the provider's address.
-pub fn provider_path(folder: &Path, name: &str, version: &str) -> PathBuf {
+pub(super) fn provider_path(folder: &Path, name: &str, version: &str) -> PathBuf {
     let file = format!("terraform-provider-{name}_v{version}{}", std::env::consts::EXE_SUFFIX);
     folder.join(version).join(Platform::current().to_string()).join(file)
 }
 
 /// How the executable was installed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Placement {
+pub(super) enum Placement {
     /// A symbolic link was created.
     Linked,
     /// The file was copied.
@@ -31,7 +31,7 @@ pub enum Placement {
 ///
 /// # Errors
 /// Returns file system errors.
-pub fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placement> {
+pub(super) fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placement> {
     let there = match fs::symlink_metadata(file) {
         Ok(there) if there.is_dir() => return Err(Error::new(ErrorKind::AlreadyExists, "the destination is a folder")),
         Ok(_) => true,

@@ -11,13 +11,13 @@ use crate::recording::{self, CallOutcome, Contents, Outcome};
 
 /// Arguments of `denobridge replay`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     /// A recording created with DENOBRIDGE_RECORD.
     file: PathBuf,
 }
 
 /// Replays the recording. Exits with 1 if any response differs.
-pub async fn run(arguments: &Arguments) -> ExitCode {
+pub(super) async fn run(arguments: &Arguments) -> ExitCode {
     match replay(arguments).await {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,

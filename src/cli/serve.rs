@@ -8,7 +8,7 @@ use crate::plugins;
 
 /// Arguments of `denobridge serve`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     /// Print a TF_REATTACH_PROVIDERS value and serve Terraform commands that use it, until interrupted.
     #[arg(long, required = true)]
     debug: bool,
@@ -18,6 +18,6 @@ pub struct Arguments {
 }
 
 /// Serves until interrupted.
-pub async fn run(Arguments { debug: _, address }: Arguments) -> ExitCode {
+pub(super) async fn run(Arguments { debug: _, address }: Arguments) -> ExitCode {
     super::print_outcome(plugins::serve_terraform_debug_at(address).await.map(|()| String::new()))
 }

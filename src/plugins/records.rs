@@ -36,7 +36,7 @@ pub(crate) struct PackageRecord {
 
 impl PackageRecord {
     /// The distinct packages of a command. Each provider instance writes its own record.
-    pub fn all(folder: &CommandFolder) -> io::Result<Vec<Self>> {
+    pub(crate) fn all(folder: &CommandFolder) -> io::Result<Vec<Self>> {
         let mut records: Vec<Self> = folder.records(KIND)?;
         let key = |record: &Self| (record.name.clone(), record.plugin.clone(), record.parameter.clone());
         records.sort_by_cached_key(key);
@@ -44,7 +44,7 @@ impl PackageRecord {
         Ok(records)
     }
 
-    pub async fn load(&self) -> Result<Package, String> {
+    pub(crate) async fn load(&self) -> Result<Package, String> {
         let failed = |reason: String| format!("failed to load the package {}: {reason}", self.name);
         let parameter = match self.parameter.clone() {
             Some([version, value]) => {

@@ -47,25 +47,25 @@ struct SidecarContent {
 
 impl LivePackage {
     /// The live package that this process serves, if any.
-    pub fn for_current_process() -> Result<Option<Self>, SidecarError> {
+    pub(crate) fn for_current_process() -> Result<Option<Self>, SidecarError> {
         let Some(sidecar) = Sidecar::for_current_process()? else { return Ok(None) };
         Ok(sidecar.read::<SidecarContent>()?.live)
     }
 
     /// The live package that the provider in `folder` serves, if any.
-    pub fn from_folder(folder: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
+    pub(crate) fn from_folder(folder: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
         let executable = folder.join(format!("{EXECUTABLE_PREFIX}{name}"));
         let Some(sidecar) = Sidecar::locate(Some(&executable), None)? else { return Ok(None) };
         Ok(sidecar.read::<SidecarContent>()?.live)
     }
 
     /// The content of the sidecar file.
-    pub fn sidecar(&self) -> std::io::Result<Vec<u8>> {
+    pub(crate) fn sidecar(&self) -> std::io::Result<Vec<u8>> {
         Ok(serde_json::to_vec_pretty(&SidecarContent { form: FORMAT_VERSION, live: Some(self.clone()) })?)
     }
 
     /// Loads the scripts. If the whole package is unusable, the returned provider reports why.
-    pub async fn provider(&self, runtime: Runtime, layers: &Layers) -> Arc<dyn Provider> {
+    pub(crate) async fn provider(&self, runtime: Runtime, layers: &Layers) -> Arc<dyn Provider> {
         let reason = match tokio::time::timeout(START_TIMEOUT, self.load(runtime, layers)).await {
             Ok(Ok(provider)) => return provider,
             Ok(Err(reason)) => reason.to_string(),
@@ -103,7 +103,7 @@ impl LivePackage {
     }
 
     /// Stores the current schemas, and returns the earlier scripts that are now unavailable.
-    pub fn update_snapshot(&self, package: &ScriptPackage, skipped: &SkippedFiles) -> Vec<PackageScript> {
+    pub(crate) fn update_snapshot(&self, package: &ScriptPackage, skipped: &SkippedFiles) -> Vec<PackageScript> {
         let earlier = self.read_snapshot().map(|snapshot| snapshot.scripts).unwrap_or_default();
         let placeholders = placeholders(package, earlier, skipped);
         if let Ok(json) = serde_json::to_vec(&package.with_scripts(placeholders.iter().chain(&package.scripts))) {

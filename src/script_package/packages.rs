@@ -227,7 +227,7 @@ pub(super) struct DescribedPackage {
 
 impl DescribedPackage {
     /// Fetches the schema from `provider`, which may be a replay provider.
-    pub async fn from_provider(
+    pub(super) async fn from_provider(
         call: &Call,
         plugin: PluginIdentity,
         provider: Arc<dyn Provider>,
@@ -250,7 +250,7 @@ impl DescribedPackage {
     }
 
     /// Generates the package. A standalone plugin has no `parameter`.
-    pub fn into_served(self, parameter: Option<&[u8]>) -> Result<ServedPackage, PackageError> {
+    pub(super) fn into_served(self, parameter: Option<&[u8]>) -> Result<ServedPackage, PackageError> {
         let PluginIdentity { name, version } = self.plugin.clone();
         let parameterization = parameter.map(|bytes| BasePlugin { name, version, parameter: bytes.to_vec() });
         let stored = parameter.and_then(|bytes| ScriptParameter::read(bytes).ok());

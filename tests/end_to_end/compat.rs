@@ -24,7 +24,7 @@ const EPHEMERAL_PREFIX: &str = "  ephemeral: ";
 const INVALID_RESPONSE_CASES: [&str; 2] = ["04-modify-plan", "05-peer-defects"];
 
 /// The setup shared by all cases.
-pub struct Runner {
+pub(crate) struct Runner {
     folder: PathBuf,
     programs: tempfile::TempDir,
     deno: PathBuf,
@@ -35,7 +35,7 @@ pub struct Runner {
 
 impl Runner {
     /// Finds the tools and installs denobridge under the Go provider's address.
-    pub fn prepare() -> Result<Self> {
+    pub(crate) fn prepare() -> Result<Self> {
         let project = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
         let programs = tempfile::tempdir()?;
         let binary = Path::new(env!("CARGO_BIN_EXE_denobridge"));
@@ -54,7 +54,7 @@ impl Runner {
     }
 
     /// The cases in order of name.
-    pub fn cases(&self) -> Vec<String> {
+    pub(crate) fn cases(&self) -> Vec<String> {
         let Ok(entries) = fs::read_dir(&self.folder) else { return Vec::new() };
         let with_steps = entries.flatten().filter(|entry| entry.path().join("steps.sh").is_file());
         let mut cases: Vec<String> = with_steps.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
@@ -63,7 +63,7 @@ impl Runner {
     }
 
     /// Runs a case and compares each of its steps.
-    pub fn run(&self, case: &str) -> Result<()> {
+    pub(crate) fn run(&self, case: &str) -> Result<()> {
         let folder = self.folder.join(case);
         let seen = transcript::read(&self.transcript(case)?);
         let peer = transcript::index_by_name(read_steps(&folder.join("peer.txt"))?);

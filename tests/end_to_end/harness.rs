@@ -37,14 +37,14 @@ const TIMING_LINES: &str = include_str!("../support/timing_lines.regex");
 
 /// A variant in which a case runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Mode {
+pub(crate) enum Mode {
     Plain,
     Reencoded,
     OldestTerraform,
 }
 
 impl Mode {
-    pub fn suffix(self) -> &'static str {
+    pub(crate) fn suffix(self) -> &'static str {
         match self {
             Self::Plain => "",
             Self::Reencoded => " (re-encoded)",
@@ -55,7 +55,7 @@ impl Mode {
 
 /// One folder with a `steps.sh`.
 #[derive(Clone)]
-pub struct Case {
+pub(crate) struct Case {
     /// `terraform/life_cycle`.
     pub name: String,
     folder: PathBuf,
@@ -63,14 +63,14 @@ pub struct Case {
 
 impl Case {
     /// The variants in which the case runs.
-    pub fn modes(&self) -> impl Iterator<Item = Mode> {
+    pub(crate) fn modes(&self) -> impl Iterator<Item = Mode> {
         let reencoded = self.uses_embedded_provider().then_some(Mode::Reencoded);
         let oldest = OLDEST_TERRAFORM_CASES.contains(&self.name.as_str()).then_some(Mode::OldestTerraform);
         [Mode::Plain].into_iter().chain(reencoded).chain(oldest)
     }
 
     /// The provider of `framework/examples/` that the case is about: `sqlite` for `framework/sqlite/life_cycle`.
-    pub fn example(&self) -> Option<&str> {
+    pub(crate) fn example(&self) -> Option<&str> {
         self.name.strip_prefix("framework/")?.split('/').next()
     }
 
@@ -89,23 +89,23 @@ impl Case {
     }
 
     /// Whether the case is in `tests/peers/` and runs the Go bridge.
-    pub fn uses_go_bridge(&self) -> bool {
+    pub(crate) fn uses_go_bridge(&self) -> bool {
         self.name.starts_with("peers/")
     }
 
     /// Whether the case is one of `tests/reports/`.
-    pub fn is_regression(&self) -> bool {
+    pub(crate) fn is_regression(&self) -> bool {
         self.name.starts_with("reports/")
     }
 
     /// Whether the case uses third-party providers.
-    pub fn is_bridged(&self) -> bool {
+    pub(crate) fn is_bridged(&self) -> bool {
         ["bridged/", "integrations/", "opentofu/"].iter().any(|prefix| self.name.starts_with(prefix))
     }
 }
 
 /// The setup shared by all cases: the tools, and a directory of programs that comes first on PATH.
-pub struct Harness {
+pub(crate) struct Harness {
     project: PathBuf,
     /// Whether the other programs of the workspace are built.
     is_built: Mutex<bool>,
@@ -120,7 +120,7 @@ pub struct Harness {
 }
 
 impl Harness {
-    pub fn prepare() -> Result<Self> {
+    pub(crate) fn prepare() -> Result<Self> {
         let project = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
         let programs = tempfile::tempdir()?;
         let binary = &stripped_binary(&programs.path().join("stripped"))?;
@@ -161,7 +161,7 @@ impl Harness {
     }
 
     /// All cases in order of name.
-    pub fn cases(&self) -> Vec<Case> {
+    pub(crate) fn cases(&self) -> Vec<Case> {
         let mut cases = Vec::new();
         for (root, prefix) in [
             ("tests/cases", ""),
@@ -188,7 +188,7 @@ impl Harness {
     }
 
     /// The reason to report a case as ignored, if it needs an optional tool that was not specified.
-    pub fn missing_tool(&self, case: &Case) -> Option<&'static str> {
+    pub(crate) fn missing_tool(&self, case: &Case) -> Option<&'static str> {
         if case.uses_go_bridge() && self.peers.is_none() {
             Some("needs the Go bridge: run `cargo xtask peers`")
         } else if case.name.starts_with("browser/") && env::var_os("DENOBRIDGE_TEST_CHROMIUM").is_none() {
@@ -267,7 +267,7 @@ impl Harness {
     }
 
     /// Runs one case and compares what it printed.
-    pub fn run(&self, case: &Case, mode: Mode) -> Result<()> {
+    pub(crate) fn run(&self, case: &Case, mode: Mode) -> Result<()> {
         if let Some(example) = case.example() {
             self.install_example(example)?;
         }

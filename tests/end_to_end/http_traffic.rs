@@ -12,7 +12,7 @@ use crate::traffic::schema_violation;
 ///
 /// # Errors
 /// Lists every violation.
-pub fn check(project: &Path, recorded: &str) -> Result<()> {
+pub(crate) fn check(project: &Path, recorded: &str) -> Result<()> {
     let file = project.join("docs/reference").join(Contract::Http.file_name());
     let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {}", file.display()))?;
     let document: Json = serde_json::from_str(&text)?;

@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 ///
 /// # Errors
 /// Lists every violation.
-pub fn check(project: &Path, folder: &Path) -> Result<usize> {
+pub(crate) fn check(project: &Path, folder: &Path) -> Result<usize> {
     let mut reports = Vec::new();
     collect(folder, &mut reports)?;
     if reports.is_empty() {

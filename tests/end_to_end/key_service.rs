@@ -8,14 +8,14 @@ use anyhow::{Context as _, Result};
 use denobridge_test_support::project_root;
 
 /// The running service. It exits when its stdin is closed, even if this process is killed.
-pub struct KeyService {
+pub(crate) struct KeyService {
     process: Child,
     /// The variables that make Pulumi use the service.
     pub environment: BTreeMap<String, String>,
 }
 
 impl KeyService {
-    pub fn start() -> Result<Self> {
+    pub(crate) fn start() -> Result<Self> {
         let mut command = Command::new("python3");
         command.arg(project_root().join("tests/support/key_service.py")).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut process = command.spawn().context("failed to run python3")?;

@@ -10,10 +10,10 @@ use denobridge_core::provider::reencode::Reencode;
 use denobridge_pulumi_providers::kinds::{self, Journal};
 
 /// The plugin name.
-pub const NAME: &str = "kinds";
+pub(crate) const NAME: &str = "kinds";
 
 /// Serves the engine that has started this process.
-pub fn run() -> ExitCode {
+pub(crate) fn run() -> ExitCode {
     match serve() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

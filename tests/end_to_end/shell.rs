@@ -2,7 +2,7 @@
 
 mod environment;
 mod processes;
-pub mod tests;
+pub(crate) mod tests;
 
 use std::io::{ErrorKind, Read};
 use std::path::Path;
@@ -21,19 +21,19 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The output of a script.
 #[derive(Debug)]
-pub struct Output {
+pub(crate) struct Output {
     pub stdout: String,
     pub stderr: String,
 }
 
 /// The timeout of one case.
-pub fn timeout() -> Result<Duration> {
+pub(crate) fn timeout() -> Result<Duration> {
     let Ok(seconds) = env::var("DENOBRIDGE_TEST_TIMEOUT") else { return Ok(DEFAULT_TIMEOUT) };
     seconds.parse().map(Duration::from_secs).context("DENOBRIDGE_TEST_TIMEOUT must be a number of seconds")
 }
 
 /// Prepares a script whose home directory and caches are in `sandbox`. The `programs` directories come first on PATH.
-pub fn command(script: &str, sandbox: &Path, programs: &[&Path]) -> Result<Command> {
+pub(crate) fn command(script: &str, sandbox: &Path, programs: &[&Path]) -> Result<Command> {
     let mut command = Command::new("bash");
     command.args(["-c", script]);
     environment::isolate(&mut command, sandbox, programs)?;
@@ -41,7 +41,7 @@ pub fn command(script: &str, sandbox: &Path, programs: &[&Path]) -> Result<Comma
 }
 
 /// Runs a [`command`], then kills its remaining processes. Errors include the script's output.
-pub fn run(command: &mut Command, sandbox: &Path, timeout: Duration) -> Result<Output> {
+pub(crate) fn run(command: &mut Command, sandbox: &Path, timeout: Duration) -> Result<Output> {
     let failures = sandbox.join("failed-assertions");
     command.env("SANDBOX", sandbox).env("FAILED_ASSERTIONS", &failures);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());

@@ -12,7 +12,7 @@ const MODULE: &str = "json-rpc";
 
 /// Which responses to validate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ResponseValidation {
+pub(crate) enum ResponseValidation {
     /// All of them.
     Enabled,
     /// None: the scripts intentionally return invalid responses.
@@ -20,7 +20,7 @@ pub enum ResponseValidation {
 }
 
 /// The parsed contracts.
-pub struct Contracts {
+pub(crate) struct Contracts {
     /// The methods, by contract and name.
     methods: BTreeMap<(&'static str, String), Method>,
 }
@@ -33,7 +33,7 @@ struct Method {
 
 impl Contracts {
     /// Reads the documents as they are committed.
-    pub fn read(project: &std::path::Path) -> Result<Self> {
+    pub(crate) fn read(project: &std::path::Path) -> Result<Self> {
         let mut methods = BTreeMap::new();
         for contract in Contract::ALL.into_iter().filter(|contract| *contract != Contract::Http) {
             let file = project.join("docs/reference").join(contract.file_name());
@@ -53,7 +53,7 @@ impl Contracts {
     ///
     /// # Errors
     /// Lists every violation.
-    pub fn check(&self, log: &str, answers: ResponseValidation) -> Result<usize> {
+    pub(crate) fn check(&self, log: &str, answers: ResponseValidation) -> Result<usize> {
         let (mut seen, mut wrong) = (0, Vec::new());
         // A response belongs to the preceding request for the same method, because cases make one call at a time.
         let mut kinds: BTreeMap<(String, String), &'static str> = BTreeMap::new();
@@ -96,7 +96,7 @@ impl Contracts {
 }
 
 /// Describes the first way in which `value` violates `schema`. References point to the `components` of `document`.
-pub fn schema_violation(value: &Json, schema: &Json, document: &Json) -> Option<String> {
+pub(crate) fn schema_violation(value: &Json, schema: &Json, document: &Json) -> Option<String> {
     if schema.is_null() {
         return None;
     }

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 /// The output of one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub(crate) struct Step {
     /// The text after `==`.
     pub name: String,
     /// The reason for differing from the Go provider: the lines that start with `#`.
@@ -16,7 +16,7 @@ pub struct Step {
 }
 
 /// Reads a transcript.
-pub fn read(text: &str) -> Vec<Step> {
+pub(crate) fn read(text: &str) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     for line in text.lines().map(str::trim_end).filter(|line| !line.is_empty()) {
         if let Some(name) = line.strip_prefix("== ") {
@@ -30,7 +30,7 @@ pub fn read(text: &str) -> Vec<Step> {
 }
 
 /// Writes a transcript.
-pub fn write(steps: &[Step]) -> String {
+pub(crate) fn write(steps: &[Step]) -> String {
     let step = |step: &Step| {
         let lines: Vec<&str> = step.reason.iter().chain(&step.lines).map(String::as_str).collect();
         format!("== {}\n{}\n", step.name, lines.join("\n"))
@@ -39,13 +39,13 @@ pub fn write(steps: &[Step]) -> String {
 }
 
 /// The steps by name.
-pub fn index_by_name(steps: Vec<Step>) -> BTreeMap<String, Step> {
+pub(crate) fn index_by_name(steps: Vec<Step>) -> BTreeMap<String, Step> {
     steps.into_iter().map(|step| (step.name.clone(), step)).collect()
 }
 
 /// Whether the order of lines is significant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Order {
+pub(crate) enum Order {
     /// The order must match.
     AsPrinted,
     /// Several objects were processed in an arbitrary order.
@@ -54,7 +54,7 @@ pub enum Order {
 
 /// The comparison options.
 #[derive(Clone, Copy, Debug)]
-pub struct CompareOptions {
+pub(crate) struct CompareOptions {
     /// Whether the order of lines is significant.
     pub order: Order,
     /// Ignore lines with this prefix, which the current host does not print.
@@ -62,7 +62,7 @@ pub struct CompareOptions {
 }
 
 /// Normalizes a step: removes fields that extend the Go provider's contract, and null fields that the Go provider omits.
-pub fn normalize_step(step: &Step, reading: CompareOptions) -> Vec<String> {
+pub(crate) fn normalize_step(step: &Step, reading: CompareOptions) -> Vec<String> {
     let printed = |line: &&String| reading.without.is_none_or(|without| !line.starts_with(without));
     let lines = step.lines.iter().filter(printed);
     let mut lines: Vec<String> = lines.map(|line| normalize_call(line).unwrap_or_else(|| line.clone())).collect();

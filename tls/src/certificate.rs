@@ -44,7 +44,7 @@ pub(crate) struct Certificate<'a> {
 }
 
 impl<'a> Certificate<'a> {
-    pub fn parse(der: &'a [u8]) -> Result<Self, Rejection> {
+    pub(crate) fn parse(der: &'a [u8]) -> Result<Self, Rejection> {
         let Ok(([], x509)) = X509Certificate::from_der(der) else {
             let reason = Reason::Malformed("invalid X.509 encoding".to_owned());
             return Err(Rejection { subject: "unknown".to_owned(), reason });
@@ -72,31 +72,31 @@ impl<'a> Certificate<'a> {
         invalid.map(|extension| format!("invalid or repeated extension {}", extension.oid))
     }
 
-    pub fn subject(&self) -> &[u8] {
+    pub(crate) fn subject(&self) -> &[u8] {
         self.x509.subject().as_raw()
     }
 
-    pub fn issuer(&self) -> &[u8] {
+    pub(crate) fn issuer(&self) -> &[u8] {
         self.x509.issuer().as_raw()
     }
 
-    pub fn alternative_names(&self) -> &[GeneralName<'a>] {
+    pub(crate) fn alternative_names(&self) -> &[GeneralName<'a>] {
         extension!(self, SubjectAlternativeName).map_or(&[], |names| &names.general_names)
     }
 
     /// Returns whether a chain with both certificates would contain a cycle.
-    pub fn has_same_identity(&self, other: &Self) -> bool {
+    pub(crate) fn has_same_identity(&self, other: &Self) -> bool {
         self.subject() == other.subject()
             && self.x509.public_key().raw == other.x509.public_key().raw
             && self.alternative_names() == other.alternative_names()
     }
 
-    pub fn reject(&self, reason: Reason) -> Rejection {
+    pub(crate) fn reject(&self, reason: Reason) -> Rejection {
         Rejection { subject: self.x509.subject().to_string(), reason }
     }
 
     /// Checks the rules for every member of a server's chain, including the root.
-    pub fn check_usable(&self, now: UnixTime) -> Result<(), Rejection> {
+    pub(crate) fn check_usable(&self, now: UnixTime) -> Result<(), Rejection> {
         let (validity, now) = (self.x509.validity(), i64::try_from(now.as_secs()).unwrap_or(i64::MAX));
         let reason = if let Some(extension) = self.x509.extensions().iter().find(|it| it.critical && !is_supported(it))
         {
@@ -114,7 +114,7 @@ impl<'a> Certificate<'a> {
     }
 
     /// Checks that this certificate may issue a chain with this many `intermediates`.
-    pub fn check_issuer(&self, is_root: bool, intermediates: usize) -> Result<(), Rejection> {
+    pub(crate) fn check_issuer(&self, is_root: bool, intermediates: usize) -> Result<(), Rejection> {
         let constraints = extension!(self, BasicConstraints);
         // Before version 3, a certificate had no way to declare itself an authority.
         if !constraints.map_or(is_root && self.x509.version != X509Version::V3, |it| it.ca) {

@@ -14,7 +14,7 @@ const VARIABLE: &str = "DENOBRIDGE_TEST_CHROMIUM";
 const NAMES: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
 
 /// Installs the tools and runs the cases.
-pub fn run(project: &Project) -> Result<()> {
+pub(crate) fn run(project: &Project) -> Result<()> {
     let browser = match std::env::var_os(VARIABLE) {
         Some(browser) => browser,
         None => NAMES

@@ -9,7 +9,7 @@ use crate::tools::{self, Tool};
 
 /// Command-line options.
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// Use OpenTofu instead of Terraform. The first run builds it from source, which takes several minutes.
     #[arg(long)]
     opentofu: bool,
@@ -19,7 +19,7 @@ pub struct Options {
 }
 
 /// Installs the tools and runs the cases.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let host = if options.opentofu { Tool::OpenTofuFromSource } else { Tool::Terraform };
     let tools = tools::install(project, &Tool::for_tests().chain([host]).collect::<Vec<_>>())?;
     let variable = if options.opentofu { "DENOBRIDGE_COMPAT_OPENTOFU" } else { "DENOBRIDGE_TEST_TERRAFORM" };

@@ -15,7 +15,7 @@ const TARGETS: [&str; 2] = ["x86_64-pc-windows-msvc", "aarch64-apple-darwin"];
 const PACKAGES: [&str; 3] = ["denobridge", "denobridge-example-minimal", "xtask"];
 
 /// Installs the toolchain and checks each target. Warnings are errors.
-pub fn run(project: &Project) -> Result<()> {
+pub(crate) fn run(project: &Project) -> Result<()> {
     let tools = tools::install(project, &[Tool::CrossToolchain])?;
     let bin = tools.get(Tool::CrossToolchain)?;
     let packages = dependencies::packages(project, &["--package", "denobridge-tls"])?;

@@ -17,7 +17,7 @@ use lifecycle::Host;
 
 /// Command-line options.
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// Install Terraform and Pulumi first. The first run takes ten minutes.
     #[arg(long)]
     all: bool,
@@ -42,7 +42,7 @@ struct HostSetup<'stage> {
 }
 
 /// Runs the demo.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let tools = install(project, options)?;
     let binary = project.build_binary(Profile::Dev)?;
     let script = project.path("examples/file/file.ts");

@@ -10,7 +10,7 @@ use crate::project::Project;
 
 /// The metadata of the packages that `cargo tree` lists with these arguments, for any platform. `cargo metadata` alone also
 /// lists the dependencies of disabled features.
-pub fn packages(project: &Project, selection: &[&str]) -> Result<Vec<Value>> {
+pub(crate) fn packages(project: &Project, selection: &[&str]) -> Result<Vec<Value>> {
     let mut tree = project.cargo();
     tree.args(["tree", "--locked", "--target", "all", "--prefix", "none", "--format", "{p}"]).args(selection);
     let tree = process::capture(&mut tree)?.success()?;
@@ -23,14 +23,14 @@ pub fn packages(project: &Project, selection: &[&str]) -> Result<Vec<Value>> {
 }
 
 /// The names of the workspace's test and development crates, which set `publish = false`.
-pub fn private_crates(project: &Project) -> Result<Vec<String>> {
+pub(crate) fn private_crates(project: &Project) -> Result<Vec<String>> {
     let members = metadata(project, "--no-deps")?;
     let private = members.iter().filter(|package| !package["publish"].is_null());
     Ok(private.filter_map(|package| package["name"].as_str().map(str::to_owned)).collect())
 }
 
 /// The name and version of a package, as `cargo tree` prints them.
-pub fn label(package: &Value) -> String {
+pub(crate) fn label(package: &Value) -> String {
     format!("{} v{}", package["name"].as_str().unwrap_or_default(), package["version"].as_str().unwrap_or_default())
 }
 

@@ -12,21 +12,21 @@ use crate::tools::{self, Paths, Tool};
 /// Command-line options.
 #[derive(Args)]
 #[command(disable_help_flag = true)]
-pub struct Options {
+pub(crate) struct Options {
     /// Seeds and flags for the Python runner; `--help` lists them.
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<String>,
 }
 
 /// Installs the tools and runs the selected sequences.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let wanted: Vec<Tool> = Tool::for_tests().chain(Tool::real_infrastructure()).chain([Tool::GoBridge]).collect();
     let tools = tools::install(project, &wanted)?;
     process::run(python_module(project, &tools, "differential")?.args(&options.arguments))
 }
 
 /// The command that runs the tests in `tests/real` that match a pytest marker expression.
-pub fn tests(project: &Project, tools: &Paths, markers: &str) -> Result<Command> {
+pub(crate) fn tests(project: &Project, tools: &Paths, markers: &str) -> Result<Command> {
     let mut pytest = python_module(project, tools, "pytest")?;
     pytest.args(["-m", markers, "--durations=0", "--durations-min=1"]);
     Ok(pytest)

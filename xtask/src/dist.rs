@@ -36,7 +36,7 @@ const COMPLETIONS: [(&str, &str); 4] = [
 
 /// Arguments of `cargo xtask dist`.
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// The output folder. Must be empty or not exist.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
     out: PathBuf,
@@ -54,7 +54,7 @@ pub struct Options {
 
 impl Options {
     /// Builds for this platform, without a signature.
-    pub fn unsigned(out: &Path) -> Self {
+    pub(crate) fn unsigned(out: &Path) -> Self {
         Self { out: out.to_owned(), binary: Vec::new(), sign: None, download_url: None }
     }
 }
@@ -69,7 +69,7 @@ struct Extras {
 }
 
 /// Builds and packages the release.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     require_empty(&options.out)?;
     let mut binaries = options.binary.clone();
     if binaries.is_empty() {

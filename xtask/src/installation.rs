@@ -13,7 +13,7 @@ use crate::{dist, files, process, test};
 const CASES: [&str; 2] = ["install/readme", "install/cold_start"];
 
 /// Builds two optimized executables and tests them. `cargo install` uses the last commit, not the working tree.
-pub fn run(project: &Project) -> Result<()> {
+pub(crate) fn run(project: &Project) -> Result<()> {
     let tools = tools::install(project, &Tool::for_tests().collect::<Vec<_>>())?;
     let outside = tempfile::tempdir().context("failed to create a temporary folder")?;
     let archived = from_archive(project, &outside.path().join("archive"))?;

@@ -26,7 +26,7 @@ use environment::Environment;
 
 /// Command-line options.
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// Update the results table and the expected program output.
     #[arg(long)]
     update: bool,
@@ -45,7 +45,7 @@ impl Options {
 
 /// An SDK language.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Language {
+pub(crate) enum Language {
     /// TypeScript.
     Nodejs,
     /// Python.
@@ -60,10 +60,10 @@ pub enum Language {
 
 impl Language {
     /// In the order of the table.
-    pub const ALL: [Self; 5] = [Self::Nodejs, Self::Python, Self::Go, Self::Java, Self::Yaml];
+    pub(crate) const ALL: [Self; 5] = [Self::Nodejs, Self::Python, Self::Go, Self::Java, Self::Yaml];
 
     /// The name used by `gen-sdk --language` and for the SDK directory.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Nodejs => "nodejs",
             Self::Python => "python",
@@ -75,7 +75,7 @@ impl Language {
 }
 
 /// The working environment of a run.
-pub struct Workspace<'run> {
+pub(crate) struct Workspace<'run> {
     project: &'run Project,
     tools: Paths,
     environment: Environment,
@@ -105,7 +105,7 @@ impl Workspace<'_> {
 }
 
 /// Generates, compiles and runs the SDKs, then checks the results table.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let workshop = prepare(project)?;
     let packages = packages::generate(&workshop, options)?;
     let results = checks::check(&workshop, &packages)?;

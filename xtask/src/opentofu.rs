@@ -9,14 +9,14 @@ use crate::tools::{self, Tool};
 
 /// Command-line options.
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// Run only the cases whose name contains this string.
     #[arg(default_value = "opentofu/")]
     filter: String,
 }
 
 /// Installs the tools, builds OpenTofu if necessary, and runs the cases.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let wanted: Vec<Tool> = Tool::for_tests().chain([Tool::OpenTofuFromSource]).collect();
     let tools = tools::install(project, &wanted)?;
     test::end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_OPENTOFU", tools.get(Tool::OpenTofu)?))

@@ -9,14 +9,14 @@ use crate::tools::{self, Tool};
 
 /// Command-line options.
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// Run only the cases whose name contains this string.
     #[arg(default_value = "peers/")]
     filter: String,
 }
 
 /// Installs the tools, the Go bridge and the AWS provider, and runs the cases.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let wanted: Vec<Tool> =
         Tool::for_tests().chain([Tool::GoBridge, Tool::AwsProviderV2, Tool::AwsProviderV3]).collect();
     let tools = tools::install(project, &wanted)?;

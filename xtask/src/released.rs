@@ -11,7 +11,7 @@ use crate::tools::{self, Paths, Tool};
 
 /// Selects checks, or adds a release.
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// Store the interfaces and data of this release, which must be checked out.
     #[arg(long, value_name = "TAG", conflicts_with = "pytest")]
     add: Option<String>,
@@ -21,7 +21,7 @@ pub struct Options {
 }
 
 /// Installs the tools, then runs the selected checks or adds a release.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let tools = tools::install(project, &Tool::for_tests().chain([Tool::Python]).collect::<Vec<_>>())?;
     let mut python = python(project, &tools)?;
     process::run(match &options.add {
@@ -31,7 +31,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 /// The command that runs every check against every release.
-pub fn tests(project: &Project, tools: &Paths) -> Result<Command> {
+pub(crate) fn tests(project: &Project, tools: &Paths) -> Result<Command> {
     let mut pytest = python(project, tools)?;
     pytest.args(["-m", "pytest", "--durations=10"]);
     Ok(pytest)

@@ -13,12 +13,12 @@ use crate::test;
 use crate::tools::Paths;
 
 /// Every test program and the tests in it.
-pub struct Suite {
+pub(crate) struct Suite {
     programs: Vec<Program>,
 }
 
 /// A program that Cargo built from one package's library, binary or integration test.
-pub struct Program {
+pub(crate) struct Program {
     /// The package, target kind and target name, such as `denobridge test end_to_end`.
     pub label: String,
     executable: PathBuf,
@@ -29,7 +29,7 @@ pub struct Program {
 
 impl Suite {
     /// Builds all test executables and lists their tests.
-    pub fn build(project: &Project) -> Result<Self> {
+    pub(crate) fn build(project: &Project) -> Result<Self> {
         let mut build = project.cargo();
         build.args(["test", "--workspace", "--no-run", "--message-format=json-render-diagnostics"]);
         let messages = process::capture(build.stderr(std::process::Stdio::inherit()))?.success()?;
@@ -45,7 +45,7 @@ impl Suite {
     }
 
     /// The test executables.
-    pub fn programs(&self) -> impl Iterator<Item = &Program> {
+    pub(crate) fn programs(&self) -> impl Iterator<Item = &Program> {
         self.programs.iter()
     }
 }
@@ -73,17 +73,17 @@ fn package_name(id: &str) -> Option<&str> {
 
 impl Program {
     /// Whether the executable is built from a package's `tests` directory.
-    pub fn is_integration_test(&self) -> bool {
+    pub(crate) fn is_integration_test(&self) -> bool {
         self.label.contains(" test ")
     }
 
     /// The names of its tests.
-    pub fn tests(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn tests(&self) -> impl Iterator<Item = &str> {
         self.tests.iter().map(String::as_str)
     }
 
     /// Prepares to run the executable as `cargo test` would, in the directory of its package.
-    pub fn command(&self, project: &Project, tools: Option<&Paths>, arguments: &[&str]) -> Result<Command> {
+    pub(crate) fn command(&self, project: &Project, tools: Option<&Paths>, arguments: &[&str]) -> Result<Command> {
         let mut command = Command::new(&self.executable);
         command.current_dir(&self.folder).args(arguments).env("CARGO_MANIFEST_DIR", &self.folder);
         command.env("CARGO", project.cargo().get_program());

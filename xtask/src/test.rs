@@ -61,7 +61,7 @@ const QUICK_SKIPPED_TESTS: [&str; 5] = [
 
 /// Command-line options.
 #[derive(Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// Skip the formatting, lint, documentation and licence checks.
     #[arg(long)]
     no_lint: bool,
@@ -100,7 +100,7 @@ impl Options {
 }
 
 /// Runs the static checks, then the tests.
-pub fn run(project: &Project, options: &Options) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     for program in SYSTEM_PROGRAMS {
         ensure!(
             process::find_on_path(program).is_some(),
@@ -262,7 +262,7 @@ fn full_disk_test(project: &Project, tools: &Paths) -> Result<()> {
 }
 
 /// Sets the tool paths and other variables for tests.
-pub fn environment(test: &mut Command, tools: &Paths) -> Result<()> {
+pub(crate) fn environment(test: &mut Command, tools: &Paths) -> Result<()> {
     test.env("DENOBRIDGE_TEST_DENO", tools.get(Tool::Deno)?);
     test.env("DENOBRIDGE_TEST_TERRAFORM", tools.get(Tool::Terraform)?);
     test.env("DENOBRIDGE_TEST_PULUMI", tools.get(Tool::Pulumi)?);
@@ -276,7 +276,7 @@ pub fn environment(test: &mut Command, tools: &Paths) -> Result<()> {
 }
 
 /// Runs the end-to-end cases that match `filter`, with one additional environment variable.
-pub fn end_to_end(
+pub(crate) fn end_to_end(
     project: &Project,
     tools: &Paths,
     filter: &str,

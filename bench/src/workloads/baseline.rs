@@ -15,7 +15,7 @@ const STARTS_PER_ROUND: u32 = 25;
 /// The largest ratio that the noise between two runs of one executable explains.
 const NOISE_TOLERANCE: f64 = 1.1;
 
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::TimeProvider])?;
     let (provider, count) = (tools.get(Tool::TimeProvider)?, bench.scaled(1000).to_string());
     let engine = Engine::new(bench, &tools)?;

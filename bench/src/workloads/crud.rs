@@ -7,7 +7,7 @@ use crate::bench::Bench;
 use crate::engine::Engine;
 use crate::table::Table;
 
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::GoBridge, Tool::TimeProvider])?;
     let (provider, count) = (tools.get(Tool::TimeProvider)?, bench.scaled(1000).to_string());
     let engine = Engine::new(bench, &tools)?;

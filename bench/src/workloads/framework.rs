@@ -9,7 +9,7 @@ use crate::bench::{Bench, PROGRAMS};
 use crate::samples;
 use crate::table::Table;
 
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::BenchProvider])?;
     let calls = bench.scaled(10_000);
     // The host is optimized too, because latency includes its time.

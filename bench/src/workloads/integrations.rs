@@ -10,7 +10,7 @@ use crate::samples::Samples;
 use crate::table::Table;
 use crate::terraform::{self, INTEGRATIONS, PHASES, RESOURCE, Terraform, project, script_configuration};
 
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let terraform = Terraform::new(bench)?;
     let fake = bench.build("denobridge-integrations-testing", "fake-integration")?;
     let integration = |name: &str, behaviour: Value| json!({"name": name, "command": [fake, behaviour.to_string()]});

@@ -23,7 +23,7 @@ const COLUMNS: [(&str, &str); 3] =
 /// The measured commands, in the order in which they run.
 const STEPS: [&str; 5] = ["plan", "to-pulumi", "to-pulumi --write", "to-terraform", "to-terraform --write"];
 
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml, RANDOM])?;
     let (binary, count) = (bench.binary()?, bench.scaled(1000).max(2));
     let counts = [count, 10 * count];

@@ -31,7 +31,7 @@ struct Workspace {
     env: HashMap<String, String>,
 }
 
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let hosts = [Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml, Tool::LanguageHosts, Tool::PulumiPython];
     let tools = bench.tools(&[&hosts[..], &[Tool::Python, Tool::LanguagePackages, Tool::Provider("aws")]].concat())?;
     let (binary, services) = (bench.binary()?, bench.scaled(SERVICES));

@@ -15,7 +15,7 @@ const MANUAL_COMMANDS: &str =
     "terraform plan -out=tfplan && terraform show -json tfplan > /dev/null && terraform apply tfplan";
 
 /// The built-in `terraform_data` is the cheapest resource, so it shows the largest relative cost.
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let (terraform, denobridge) = (Terraform::new(bench)?, bench.binary()?);
     let policy = bench.build("denobridge-integrations-testing", "fake-integration")?;
     let integrations = json!({"integration": [{"name": "policy", "command": [policy, "{}"], "fail_mode": "hard"}]});

@@ -22,7 +22,7 @@ const MEGABYTES_PER_MEBIBYTE: f64 = 1.048_576;
 /// Reading the PSS walks a process's page tables, so frequent samples would slow the workload down.
 const SAMPLING_INTERVAL: Duration = Duration::from_millis(250);
 
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::Deno, Tool::Pulumi, Tool::PulumiYaml])?;
     let scripts = bench.scaled(50);
     // The warm-up lets Deno compile and cache the SDK.

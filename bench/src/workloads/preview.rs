@@ -56,16 +56,16 @@ struct Case<'b> {
     resources: usize,
 }
 
-pub fn aws(bench: &Bench) -> Result<Table> {
+pub(super) fn aws(bench: &Bench) -> Result<Table> {
     let count = bench.scaled(RESOURCES).min(RESOURCES as usize);
     run(bench, Tool::Provider("aws"), count, &format!("The AWS provider and {count} unchanged resources"))
 }
 
-pub fn google(bench: &Bench) -> Result<Table> {
+pub(super) fn google(bench: &Bench) -> Result<Table> {
     run(bench, Tool::GoogleProvider, 0, "Adding the Google provider")
 }
 
-pub fn azurerm(bench: &Bench) -> Result<Table> {
+pub(super) fn azurerm(bench: &Bench) -> Result<Table> {
     run(bench, Tool::AzureProvider, 0, "Adding the azurerm provider")
 }
 

@@ -14,9 +14,9 @@ use crate::terraform::SCRIPT;
 const COLUMNS: [(&str, &str); 1] = [("plugin CPU, ms", "cpu_ms")];
 
 /// The factor by which growth may exceed that of the input and still count as linear.
-pub const TOLERANCE: f64 = 1.5;
+pub(super) const TOLERANCE: f64 = 1.5;
 
-pub fn sets(bench: &Bench) -> Result<Table> {
+pub(super) fn sets(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::GoBridge, Tool::Provider("archive")])?;
     let provider = tools.get(Tool::Provider("archive"))?;
     let engine = Engine::new(bench, &tools)?;
@@ -34,7 +34,7 @@ pub fn sets(bench: &Bench) -> Result<Table> {
     Ok(table)
 }
 
-pub fn secrets(bench: &Bench) -> Result<Table> {
+pub(super) fn secrets(bench: &Bench) -> Result<Table> {
     let engine = Engine::new(bench, &bench.tools(&[Tool::Deno])?)?;
     let script = engine.directory.join("resource.ts");
     std::fs::write(&script, SCRIPT)?;
@@ -50,7 +50,7 @@ pub fn secrets(bench: &Bench) -> Result<Table> {
     Ok(table)
 }
 
-pub fn redaction(bench: &Bench) -> Result<Table> {
+pub(super) fn redaction(bench: &Bench) -> Result<Table> {
     let program = bench.build(PROGRAMS, "redaction-cost")?;
     let count = bench.scaled(100);
     let [few, many] = bench

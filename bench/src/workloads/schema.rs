@@ -26,7 +26,7 @@ enum Case {
     GoBridge,
 }
 
-pub fn aws(bench: &Bench) -> Result<Table> {
+pub(super) fn aws(bench: &Bench) -> Result<Table> {
     let mut table = Table::new("Loading the AWS provider", &COLUMNS);
     let [cold, warm, go] = measure(bench, &mut table, Tool::Provider("aws"), "parameterize")?;
     let [schema, _, go_schema] = measure(bench, &mut table, Tool::Provider("aws"), "get-schema")?;
@@ -43,7 +43,7 @@ pub fn aws(bench: &Bench) -> Result<Table> {
     Ok(table)
 }
 
-pub fn google(bench: &Bench) -> Result<Table> {
+pub(super) fn google(bench: &Bench) -> Result<Table> {
     let mut table = Table::new("Loading the Google provider, with schema repairs", &COLUMNS);
     let [cold, _, go] = measure(bench, &mut table, Tool::GoogleProvider, "parameterize")?;
     table.target("Parameterize, cold cache: CPU / Go bridge", cold.ratio(&go, "plugin/cpu_s")?, 0.3);

@@ -11,7 +11,7 @@ use crate::table::Table;
 use crate::terraform::{self, PHASES, RESOURCE, SCRIPT, Terraform, project, script_configuration};
 
 /// The baseline is `time_static`, a Go resource that does no work. The built-in `terraform_data` shows Terraform's own cost.
-pub fn terraform_overhead(bench: &Bench) -> Result<Table> {
+pub(super) fn terraform_overhead(bench: &Bench) -> Result<Table> {
     let terraform = Terraform::new(bench)?;
     // Terraform itself takes minutes to destroy a few thousand data sources.
     let [count, reads, scripts] = [500, 500, 100].map(|size| bench.scaled(size));
@@ -42,7 +42,7 @@ pub fn terraform_overhead(bench: &Bench) -> Result<Table> {
 }
 
 /// The baseline is the async client, which uses the same runtime as the pool. The other clients show the floor.
-pub fn calls(bench: &Bench) -> Result<Table> {
+pub(super) fn calls(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::Deno])?;
     let (script, count) = (bench.directory()?.join("resource.ts"), bench.scaled(5000));
     std::fs::write(&script, SCRIPT)?;

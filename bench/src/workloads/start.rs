@@ -11,7 +11,7 @@ use crate::table::Table;
 /// Starts are short and noisy, and the first one reads the executable from disk.
 const STARTS_PER_ROUND: u32 = 9;
 
-pub fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::GoBridge])?;
     let engine = Engine::new(bench, &tools)?;
     let plugins = [engine.denobridge.as_path(), tools.get(Tool::GoBridge)?];

@@ -5,7 +5,7 @@ use denobridge_core::cty::{Number, Refinement, Type, Value, type_json};
 use serde_json::Value as Json;
 
 /// The type of its JSON.
-pub fn ty(json: &Json) -> Type {
+pub(crate) fn ty(json: &Json) -> Type {
     type_json::decode(json.to_string().as_bytes()).unwrap()
 }
 
@@ -14,7 +14,7 @@ fn number(json: &Json) -> Number {
 }
 
 /// The value that the notation describes. In strict mode a set must be noted as it is: in order, without duplicates.
-pub fn value(notation: &Json, strict: bool) -> Value {
+pub(crate) fn value(notation: &Json, strict: bool) -> Value {
     let argument = &notation[1];
     let items =
         |json: &Json| -> Vec<Value> { json.as_array().unwrap().iter().map(|part| value(part, strict)).collect() };

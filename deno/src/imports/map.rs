@@ -19,7 +19,7 @@ pub(super) struct ImportMap {
 
 impl ImportMap {
     /// Reads `imports` and `scopes` of the document at `base`.
-    pub fn parse(document: &Json, base: &Url) -> Self {
+    pub(super) fn parse(document: &Json, base: &Url) -> Self {
         let specifiers = |object: &Json| -> Specifiers {
             let entries = object.as_object().into_iter().flatten();
             entries
@@ -34,7 +34,7 @@ impl ImportMap {
     }
 
     /// Makes `"zod": "npm:zod"` cover `zod/mini`, as Deno does in `deno.json` but not in a standalone map.
-    pub fn with_package_subpaths(mut self) -> Self {
+    pub(super) fn with_package_subpaths(mut self) -> Self {
         for specifiers in self.tables() {
             for (key, target) in specifiers.clone() {
                 if let Some((scheme @ ("jsr" | "npm"), package)) = target.as_deref().and_then(|url| url.split_once(':'))
@@ -49,12 +49,12 @@ impl ImportMap {
     }
 
     /// Applies the imports of a workspace member to the modules in its folder.
-    pub fn add_member(&mut self, folder: Url, member: Self) {
+    pub(super) fn add_member(&mut self, folder: Url, member: Self) {
         self.scopes.entry(folder.into()).or_default().extend(member.imports);
     }
 
     /// Replaces each target for which `replacement` returns another.
-    pub fn redirect(&mut self, replacement: impl Fn(&str) -> Option<String>) {
+    pub(super) fn redirect(&mut self, replacement: impl Fn(&str) -> Option<String>) {
         for target in self.tables().flat_map(BTreeMap::values_mut).flatten() {
             if let Some(replacement) = replacement(target) {
                 *target = replacement;
@@ -63,17 +63,17 @@ impl ImportMap {
     }
 
     /// Maps a specifier that has no entry yet.
-    pub fn insert_default(&mut self, specifier: String, target: String) {
+    pub(super) fn insert_default(&mut self, specifier: String, target: String) {
         self.imports.entry(specifier).or_insert(Some(target));
     }
 
     /// Maps a specifier for one module.
-    pub fn insert_scoped(&mut self, module: &Url, specifier: &str, target: String) {
+    pub(super) fn insert_scoped(&mut self, module: &Url, specifier: &str, target: String) {
         self.scopes.entry(module.to_string()).or_default().insert(specifier.to_owned(), Some(target));
     }
 
     /// Resolves an import of `module`. An unmapped bare specifier is returned unchanged.
-    pub fn resolve(&self, specifier: &str, module: &Url) -> String {
+    pub(super) fn resolve(&self, specifier: &str, module: &Url) -> String {
         let specifier = absolute_specifier(specifier, module);
         let tables = matching_entries(&self.scopes, module.as_str()).map(|(table, _)| table).chain([&self.imports]);
         let entry = tables.flat_map(|table| matching_entries(table, &specifier)).next();
@@ -82,7 +82,7 @@ impl ImportMap {
     }
 
     /// Converts every scope, specifier and target, and removes the entries for which `convert` returns `None`.
-    pub fn convert(self, convert: impl Fn(&str) -> Option<String>) -> Self {
+    pub(super) fn convert(self, convert: impl Fn(&str) -> Option<String>) -> Self {
         let entry = |(key, target): (String, Option<String>)| match target {
             Some(target) => Some((convert(&key)?, Some(convert(&target)?))),
             None => Some((convert(&key)?, None)),

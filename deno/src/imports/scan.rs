@@ -33,7 +33,7 @@ pub(super) struct Scan {
 }
 
 impl Scan {
-    pub fn new(project: &Project, scripts: &[Location]) -> Self {
+    pub(super) fn new(project: &Project, scripts: &[Location]) -> Self {
         let empty = ImportMap::default();
         let map = project.map.as_ref().unwrap_or(&empty);
         let files = scripts.iter().filter_map(Location::file);

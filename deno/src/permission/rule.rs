@@ -98,7 +98,7 @@ impl Endpoint {
         (self.port.is_none() || self.port == other.port) && self.covers_host(other)
     }
 
-    pub fn covers_host(&self, other: &Self) -> bool {
+    pub(super) fn covers_host(&self, other: &Self) -> bool {
         if let (Some((outer, outer_bits)), Some((inner, inner_bits))) = (self.subnet(), other.subnet()) {
             return outer_bits <= inner_bits && (outer ^ inner).leading_zeros() >= outer_bits;
         }

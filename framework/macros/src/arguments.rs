@@ -7,7 +7,7 @@ use syn::{Error, Expr, LitStr, Result};
 
 /// The arguments of a component attribute.
 #[derive(Default)]
-pub struct Arguments {
+pub(crate) struct Arguments {
     pub name: Option<LitStr>,
     pub new: Option<Expr>,
     pub capability: Option<LitStr>,
@@ -17,7 +17,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    pub fn parse(tokens: proc_macro::TokenStream) -> Result<Self> {
+    pub(crate) fn parse(tokens: proc_macro::TokenStream) -> Result<Self> {
         let mut arguments = Self::default();
         let parser = syn::meta::parser(|meta| {
             let word = meta.path.get_ident().map(ToString::to_string).unwrap_or_default();
@@ -41,7 +41,7 @@ impl Arguments {
     }
 
     /// Rejects arguments that this component kind does not support.
-    pub fn ensure_supported(&self, allowed: &[&str]) -> Result<()> {
+    pub(crate) fn ensure_supported(&self, allowed: &[&str]) -> Result<()> {
         match self.words.iter().find(|word| !allowed.iter().any(|allowed| word.is_ident(allowed))) {
             Some(word) => {
                 Err(Error::new_spanned(word, format!("unsupported argument; expected one of: {}", allowed.join(", "))))
@@ -51,7 +51,7 @@ impl Arguments {
     }
 
     /// Generates the discovery marker. `make` is an expression of type `Result<Component, String>`.
-    pub fn marker(&self, kind: &str, name: &str, make: &TokenStream) -> TokenStream {
+    pub(crate) fn marker(&self, kind: &str, name: &str, make: &TokenStream) -> TokenStream {
         let kind = format_ident!("{kind}");
         let capability = self.capability.iter().map(|capability| quote!(.of_capability(#capability)));
         quote! {

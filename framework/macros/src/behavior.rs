@@ -8,7 +8,7 @@ use syn::{Error, Expr, Result};
 use crate::model::Field;
 
 /// Rejects a relation that names no other field of the model.
-pub fn check_relations(fields: &[Field<'_>]) -> Result<()> {
+pub(crate) fn check_relations(fields: &[Field<'_>]) -> Result<()> {
     for field in fields {
         for name in field.options.relations.iter().flat_map(|(_, names)| names) {
             if fields.iter().all(|other| other.name != name.value()) {
@@ -20,7 +20,7 @@ pub fn check_relations(fields: &[Field<'_>]) -> Result<()> {
 }
 
 /// The statements that validate one field of `value`.
-pub fn expand_checks(field: &Field<'_>) -> TokenStream {
+pub(crate) fn expand_checks(field: &Field<'_>) -> TokenStream {
     let Field { name, ty, options, .. } = field;
     let known = quote!(<#ty as ModelValue>::Known);
     let own = options.validators.iter().map(|validator| wrap_validator(validator, &known));
@@ -55,7 +55,7 @@ fn wrap_validator(validator: &Expr, argument: &TokenStream) -> TokenStream {
 }
 
 /// An expression for the `FieldRules` of a field. `attribute` builds its definition, unless it is a block.
-pub fn expand_rules(field: &Field<'_>, attribute: Option<TokenStream>) -> TokenStream {
+pub(crate) fn expand_rules(field: &Field<'_>, attribute: Option<TokenStream>) -> TokenStream {
     let Field { ty, options, .. } = field;
     let (known, variables, replaces) = (quote!(<#ty as ModelValue>::Known), &options.variables, options.replace);
     let base = match attribute {

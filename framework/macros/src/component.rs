@@ -8,7 +8,7 @@ use crate::arguments::Arguments;
 use crate::request;
 
 /// A component kind that is defined by a trait `impl`.
-pub struct Kind {
+pub(crate) struct Kind {
     /// The name of the trait and of the `ComponentKind` variant.
     pub of_trait: &'static str,
     /// The constructor of `hub::Component`.
@@ -23,12 +23,12 @@ pub struct Kind {
 
 impl Kind {
     /// A kind with no inferred items.
-    pub const fn plain(of_trait: &'static str, make: &'static str) -> Self {
+    pub(crate) const fn plain(of_trait: &'static str, make: &'static str) -> Self {
         Self { of_trait, make, nothing_unless_written: &[], written: &[], is_value: true }
     }
 }
 
-pub fn expand(kind: &Kind, arguments: &Arguments, mut item: ItemImpl) -> Result<TokenStream> {
+pub(crate) fn expand(kind: &Kind, arguments: &Arguments, mut item: ItemImpl) -> Result<TokenStream> {
     arguments.ensure_supported(if kind.is_value { &["name", "new", "capability"] } else { &["name", "capability"] })?;
     let of_trait = item.trait_.as_ref().and_then(|(_, path, _)| path.segments.last());
     if of_trait.is_none_or(|segment| segment.ident != kind.of_trait) {

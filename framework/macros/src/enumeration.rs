@@ -5,7 +5,7 @@ use quote::quote;
 use syn::ext::IdentExt;
 use syn::{Attribute, DataEnum, DeriveInput, Error, Fields, LitStr, Result, Variant};
 
-pub fn expand(input: &DeriveInput, data: &DataEnum) -> Result<TokenStream> {
+pub(crate) fn expand(input: &DeriveInput, data: &DataEnum) -> Result<TokenStream> {
     let ident = &input.ident;
     if let Some(attribute) = tf_attributes(&input.attrs).next() {
         return Err(Error::new_spanned(attribute, "an enum has no options; set `name` on its variants"));

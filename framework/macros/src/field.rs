@@ -8,14 +8,14 @@ use syn::{Attribute, Error, Expr, ExprArray, ExprLit, Lit, LitInt, LitStr, Meta,
 
 /// A description and its format.
 #[derive(Default)]
-pub struct Description {
+pub(crate) struct Description {
     pub text: String,
     pub markdown: bool,
 }
 
 impl Description {
     /// Generates the builder call that sets the description, unless it is empty.
-    pub fn builder_call(&self) -> TokenStream {
+    pub(crate) fn builder_call(&self) -> TokenStream {
         let text = &self.text;
         match (text.is_empty(), self.markdown) {
             (true, _) => TokenStream::new(),
@@ -27,7 +27,7 @@ impl Description {
 
 /// Nesting modes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Nesting {
+pub(crate) enum Nesting {
     List,
     Set,
     Map,
@@ -46,7 +46,7 @@ impl Nesting {
     }
 
     /// The variant of `schema::Nesting`.
-    pub fn variant(self) -> TokenStream {
+    pub(crate) fn variant(self) -> TokenStream {
         match self {
             Self::List => quote!(List),
             Self::Set => quote!(Set),
@@ -59,7 +59,7 @@ impl Nesting {
 
 /// The options of a field.
 #[derive(Default)]
-pub struct Options {
+pub(crate) struct Options {
     pub name: Option<String>,
     pub required: bool,
     pub optional: bool,
@@ -90,7 +90,7 @@ pub struct Options {
 
 impl Options {
     /// Parses the options of a field, or the subset that structs support.
-    pub fn parse(attributes: &[Attribute], of_struct: bool) -> Result<Self> {
+    pub(crate) fn parse(attributes: &[Attribute], of_struct: bool) -> Result<Self> {
         let mut options = Self { description: documentation(attributes), ..Self::default() };
         for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("tf")) {
             attribute.parse_nested_meta(|meta| {
@@ -145,7 +145,7 @@ impl Options {
     }
 
     /// Rejects conflicting options at compile time instead of at provider startup.
-    pub fn check_conflicts(&self, span: Span) -> Result<()> {
+    pub(crate) fn check_conflicts(&self, span: Span) -> Result<()> {
         let refuse = |message: &str| Err(Error::new(span, message));
         if self.replace && self.replace_if.is_some() {
             return refuse("use either `requires_replace` or `requires_replace_if`");
@@ -273,7 +273,7 @@ fn parse_names(meta: &ParseNestedMeta<'_>) -> Result<Vec<LitStr>> {
 }
 
 /// Returns the doc comment without the leading space of each line.
-pub fn documentation(attributes: &[Attribute]) -> Description {
+pub(crate) fn documentation(attributes: &[Attribute]) -> Description {
     let lines: Vec<String> = attributes
         .iter()
         .filter(|attribute| attribute.path().is_ident("doc"))

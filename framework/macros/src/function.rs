@@ -28,7 +28,7 @@ struct Parameter {
     way: ParameterKind,
 }
 
-pub fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<TokenStream> {
+pub(crate) fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<TokenStream> {
     arguments.ensure_supported(&["name", "summary", "deprecated", "capability"])?;
     if let Some(parameter) = function.sig.generics.params.first() {
         return Err(Error::new(parameter.span(), "provider functions cannot be generic"));

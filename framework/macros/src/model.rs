@@ -9,14 +9,14 @@ use syn::{Data, DeriveInput, Error, Expr, Fields, Ident, Result, Type};
 use crate::field::{Nesting, Options};
 use crate::{behavior, enumeration};
 
-pub struct Field<'f> {
+pub(crate) struct Field<'f> {
     ident: &'f Ident,
     pub ty: &'f Type,
     pub name: String,
     pub options: Options,
 }
 
-pub fn expand(input: &DeriveInput) -> Result<TokenStream> {
+pub(crate) fn expand(input: &DeriveInput) -> Result<TokenStream> {
     if let Some(parameter) = input.generics.params.first() {
         return Err(Error::new(parameter.span(), "`Model` cannot be derived for generic types"));
     }

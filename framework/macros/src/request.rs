@@ -6,7 +6,7 @@
 use proc_macro2::Span;
 use syn::{FnArg, Ident, ImplItem, ItemImpl, Type, parse_quote};
 
-pub fn adapt(item: &mut ItemImpl) {
+pub(crate) fn adapt(item: &mut ItemImpl) {
     for item in &mut item.items {
         let ImplItem::Fn(method) = item else { continue };
         let name = method.sig.ident.to_string();

@@ -18,7 +18,7 @@ mod all_kinds {
 
     /// A thing.
     #[derive(Model)]
-    pub struct Thing {
+    pub(super) struct Thing {
         /// Its name.
         #[tf(required)]
         pub name: String,
@@ -27,18 +27,18 @@ mod all_kinds {
     }
 
     #[derive(Model)]
-    pub struct ThingIdentity {
+    pub(super) struct ThingIdentity {
         #[tf(required)]
         name: Tf<String>,
     }
 
     #[derive(Model)]
-    pub struct PlaceConfig {
+    pub(super) struct PlaceConfig {
         pub place: Option<String>,
     }
 
     #[derive(Default)]
-    pub struct Things;
+    pub(super) struct Things;
 
     #[resource(name = "all_thing")]
     impl Resource for Things {
@@ -106,7 +106,7 @@ mod all_kinds {
         type Settings = PlaceConfig;
     }
 
-    pub struct Store;
+    pub(super) struct Store;
 
     #[state_store(name = "all_store")]
     impl StateStore for Store {
@@ -143,7 +143,7 @@ mod all_kinds {
 
     /// Upper case.
     #[function]
-    pub fn upper(text: &str) -> String {
+    pub(super) fn upper(text: &str) -> String {
         text.to_uppercase()
     }
 }

@@ -10,7 +10,7 @@ use crate::plan::traversal::is_empty_collection;
 use crate::validate;
 
 /// A field validator.
-pub type Check<F> = dyn Fn(&<F as ModelValue>::Known) -> Result<(), String>;
+pub(super) type Check<F> = dyn Fn(&<F as ModelValue>::Known) -> Result<(), String>;
 
 /// A field type with elements.
 #[diagnostic::on_unimplemented(message = "`validate_each` requires a list, set or map, but found `{Self}`")]

@@ -34,7 +34,7 @@ pub(crate) struct Entry<C: ?Sized> {
 
 impl<C: ?Sized> Entry<C> {
     /// Decodes the configuration for a handler, with its defaults.
-    pub fn config(&self, config: &DynamicValue, type_name: &str) -> Result<Value, Diagnostic> {
+    pub(super) fn config(&self, config: &DynamicValue, type_name: &str) -> Result<Value, Diagnostic> {
         super::decode(config, &self.ty, "configuration", type_name).map(|config| with_defaults(&self.rules, &config))
     }
 }
@@ -342,7 +342,7 @@ impl Catalog {
     }
 
     /// The missing settings of each capability in an unconfigured provider.
-    pub fn missing_settings(&self) -> BTreeMap<Arc<str>, Vec<Arc<str>>> {
+    pub(super) fn missing_settings(&self) -> BTreeMap<Arc<str>, Vec<Arc<str>>> {
         let nothing = empty_block(&self.schema.provider.block);
         let missing = |(name, capability): (&Arc<str>, &Arc<dyn ErasedCapability>)| {
             (

@@ -84,7 +84,7 @@ struct StoreSettings {
 }
 
 impl Server {
-    pub fn new(builder: ProviderBuilder) -> Result<Self, BuildError> {
+    pub(crate) fn new(builder: ProviderBuilder) -> Result<Self, BuildError> {
         let ProviderBuilder {
             name,
             config_schema,

@@ -18,7 +18,7 @@ pub(super) struct ApplyGate {
 
 impl ApplyGate {
     /// `file` is the marker in the run directory. `open` is the number of expected responses.
-    pub fn new(verdict: Verdict, file: Option<PendingVerdict>, open: usize) -> Self {
+    pub(super) fn new(verdict: Verdict, file: Option<PendingVerdict>, open: usize) -> Self {
         Self { verdict, file: Mutex::new(file), open: AtomicUsize::new(open) }
     }
 
@@ -29,12 +29,12 @@ impl ApplyGate {
         }
     }
 
-    pub fn is_pending(&self) -> bool {
+    pub(super) fn is_pending(&self) -> bool {
         self.open.load(Ordering::Acquire) > 0
     }
 
     /// Removes the marker. Any denial must already be saved.
-    pub fn release(&self) {
+    pub(super) fn release(&self) {
         if let Some(file) = self.file.lock().take() {
             file.answered();
         }

@@ -21,7 +21,7 @@ const MAX_NAME_CHARS: usize = 80;
 
 /// The display name of a resource or stage.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Label(Arc<str>);
+pub(crate) struct Label(Arc<str>);
 
 impl Label {
     /// A stage.

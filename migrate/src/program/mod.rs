@@ -27,7 +27,7 @@ pub(crate) enum Language {
 
 impl Language {
     /// Accepts the name of a language or of a runtime.
-    pub fn from_name(name: &str) -> Self {
+    pub(crate) fn from_name(name: &str) -> Self {
         match name.to_lowercase().as_str() {
             "yaml" => Self::Yaml,
             "python" => Self::Python,
@@ -37,12 +37,12 @@ impl Language {
     }
 
     /// Joins words to an identifier in the language's style.
-    pub fn identifier(&self, words: &str) -> String {
+    pub(crate) fn identifier(&self, words: &str) -> String {
         if *self == Self::Python { python_name(&camel_case(words)) } else { camel_case(words) }
     }
 
     /// The names and contents of a new project's files. The program is first, and the project file is last.
-    pub fn files(&self, project: &str, program: &Program) -> Option<Vec<(&'static str, String)>> {
+    pub(crate) fn files(&self, project: &str, program: &Program) -> Option<Vec<(&'static str, String)>> {
         let (mut files, runtime) = match self {
             Self::Yaml => (vec![("Main.yaml", yaml::render_program(program))], " yaml"),
             Self::Python => (python::files(program), python::RUNTIME),

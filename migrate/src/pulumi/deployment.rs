@@ -67,7 +67,7 @@ pub(crate) struct PendingOperation {
 }
 
 impl Deployment {
-    pub fn parse(text: &str) -> Result<Self> {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
         let invalid = |error| Error::invalid_json("the Pulumi state", &error);
         let document: Json = serde_json::from_str(text).map_err(invalid)?;
         let version = document["version"].as_u64().unwrap_or_default();
@@ -80,17 +80,17 @@ impl Deployment {
     }
 
     /// Whether both have the same resources and pending operations.
-    pub fn is_same(&self, other: &Self) -> bool {
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
         let same = |field| self.document["deployment"][field] == other.document["deployment"][field];
         ["resources", "pending_operations"].into_iter().all(same)
     }
 
-    pub fn has_secrets_provider(&self) -> bool {
+    pub(crate) fn has_secrets_provider(&self) -> bool {
         !self.document["deployment"]["secrets_providers"].is_null()
     }
 
     /// Appends entries to the document.
-    pub fn add(&mut self, entries: Vec<Entry>) -> Result<()> {
+    pub(crate) fn add(&mut self, entries: Vec<Entry>) -> Result<()> {
         let resources = &mut self.document["deployment"]["resources"];
         let mut all = if let Json::Array(existing) = resources.take() { existing } else { Vec::new() };
         for entry in entries {
@@ -100,27 +100,27 @@ impl Deployment {
         Ok(())
     }
 
-    pub fn document(&self) -> &Json {
+    pub(crate) fn document(&self) -> &Json {
         &self.document
     }
 }
 
 impl Entry {
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         urn_name(&self.urn)
     }
 
     /// The value of `provider` in the resources that this provider manages.
-    pub fn reference(&self) -> String {
+    pub(crate) fn reference(&self) -> String {
         format!("{}::{}", self.urn, self.id)
     }
 
-    pub fn provider_urn(&self) -> &str {
+    pub(crate) fn provider_urn(&self) -> &str {
         self.provider.rsplit_once("::").map_or("", |(urn, _)| urn)
     }
 
     /// The package, if this is a provider.
-    pub fn provided_package(&self) -> Option<&str> {
+    pub(crate) fn provided_package(&self) -> Option<&str> {
         self.token.strip_prefix(PROVIDER_PREFIX)
     }
 }

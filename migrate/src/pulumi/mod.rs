@@ -60,7 +60,7 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    pub fn change(&self) -> Option<Change> {
+    pub(crate) fn change(&self) -> Option<Change> {
         let token = self.urn.split("::").nth(2).and_then(|types| types.rsplit('$').next()).unwrap_or_default();
         // A replacement also has the steps `create-replacement` and `delete-replaced`.
         let is_change = !matches!(self.op.as_str(), "same" | "read" | "refresh") && !self.op.contains("-replace");
@@ -76,7 +76,7 @@ impl Step {
 }
 
 impl<'a> Stack<'a> {
-    pub async fn select(options: &'a Options, has_project: bool) -> Result<Self> {
+    pub(crate) async fn select(options: &'a Options, has_project: bool) -> Result<Self> {
         let folder = options.pulumi_folder.as_path();
         let mut name = options.stack.clone();
         if name.is_none() && has_project {
@@ -91,18 +91,18 @@ impl<'a> Stack<'a> {
     }
 
     /// A command for the user to run.
-    pub fn command_line<'w>(&self, words: impl IntoIterator<Item = &'w str>) -> String {
+    pub(crate) fn command_line<'w>(&self, words: impl IntoIterator<Item = &'w str>) -> String {
         let (shell, folder) = (Shell::current(), self.folder.to_string_lossy());
         format!("{} {}", shell.format_command(["pulumi", "-C", &folder, "-s", &self.name]), shell.format_command(words))
     }
 
     /// The name in URNs.
-    pub fn short_name(&self) -> &str {
+    pub(crate) fn short_name(&self) -> &str {
         self.name.rsplit('/').next().unwrap_or(&self.name)
     }
 
     /// The state with its secrets in plaintext, or `None` if the stack does not exist.
-    pub async fn export(&self) -> Result<Option<Deployment>> {
+    pub(crate) async fn export(&self) -> Result<Option<Deployment>> {
         let output = self.command("stack export").arguments(["--show-secrets"]).output().await?;
         match output.succeeded {
             true => Deployment::parse(&output.stdout).map(Some),
@@ -112,18 +112,18 @@ impl<'a> Stack<'a> {
     }
 
     /// The state as it is stored.
-    pub async fn export_encrypted(&self) -> Result<String> {
+    pub(crate) async fn export_encrypted(&self) -> Result<String> {
         self.command("stack export").run().await
     }
 
     /// Replaces the state. Pulumi checks its integrity and encrypts its secrets.
-    pub async fn import(&self, deployment: &Deployment) -> Result<()> {
+    pub(crate) async fn import(&self, deployment: &Deployment) -> Result<()> {
         self.command("stack import").input(deployment.document().to_string()).run().await.map(drop)
     }
 
     /// Returns a state that names its secrets provider, which an import needs to encrypt secrets. A new stack in Pulumi
     /// Cloud names none until its first operation, and refreshing a stack without resources calls no provider.
-    pub async fn with_secrets_provider(&self, mut deployment: Deployment) -> Result<Deployment> {
+    pub(crate) async fn with_secrets_provider(&self, mut deployment: Deployment) -> Result<Deployment> {
         if !deployment.has_secrets_provider() && deployment.resources.is_empty() {
             self.command("refresh").arguments(["--yes", "--skip-preview"]).run().await?;
             deployment =
@@ -135,23 +135,23 @@ impl<'a> Stack<'a> {
         Err(Error::new("the stack's state has no secrets provider").hint("run `pulumi stack change-secrets-provider`"))
     }
 
-    pub async fn create(&self) -> Result<()> {
+    pub(crate) async fn create(&self) -> Result<()> {
         self.command("stack init").run().await.map(drop)
     }
 
-    pub async fn configuration(&self) -> Result<Settings> {
+    pub(crate) async fn configuration(&self) -> Result<Settings> {
         let json = self.command("config").arguments(["--json", "--show-secrets"]).run().await?;
         serde_json::from_str(&json).map_err(|error| Error::invalid_json("the stack's configuration", &error))
     }
 
-    pub async fn configure(&self, key: &str, value: &str, is_secret: bool) -> Result<()> {
+    pub(crate) async fn configure(&self, key: &str, value: &str, is_secret: bool) -> Result<()> {
         let set = self.command("config set").arguments([if is_secret { "--secret" } else { "--plaintext" }, key]);
         // Pulumi removes one trailing line break.
         set.input(format!("{value}{}", if cfg!(windows) { "\r\n" } else { "\n" })).run().await.map(drop)
     }
 
     /// Runs a preview. The steps include unchanged resources.
-    pub async fn preview(&self, refreshes: bool) -> Result<Vec<Step>> {
+    pub(crate) async fn preview(&self, refreshes: bool) -> Result<Vec<Step>> {
         run_preview(self.command("preview"), refreshes).await
     }
 }

@@ -29,30 +29,30 @@ pub(crate) struct AddedPackage {
 
 impl Project {
     /// Reads the project in `folder`, if there is one.
-    pub fn read(folder: &Path) -> Result<Option<Self>> {
+    pub(crate) fn read(folder: &Path) -> Result<Option<Self>> {
         let Some(file) = pulumi_project::file_in(folder) else { return Ok(None) };
         let text = user_file::read_text(&file).map_err(Error::io("read", &file))?;
         serde_yaml_ng::from_str(&text).map(Some).map_err(Error::io("parse", &file))
     }
 
     /// The name of the runtime, such as `nodejs`.
-    pub fn runtime(&self) -> &str {
+    pub(crate) fn runtime(&self) -> &str {
         self.runtime.as_str().or(self.runtime["name"].as_str()).unwrap_or_default()
     }
 
     /// Whether adding a package would install it into the Python on PATH.
-    pub fn uses_global_python(&self, folder: &Path) -> bool {
+    pub(crate) fn uses_global_python(&self, folder: &Path) -> bool {
         let options = &self.runtime["options"];
         let has_lock_file = || ["uv.lock", "poetry.lock"].iter().any(|name| folder.join(name).exists());
         let manages_environment = options["toolchain"].as_str().map_or_else(has_lock_file, |name| name != "pip");
         self.runtime() == "python" && options["virtualenv"].is_null() && !manages_environment
     }
 
-    pub fn has_package(&self, package: &str) -> bool {
+    pub(crate) fn has_package(&self, package: &str) -> bool {
         self.packages.contains_key(package)
     }
 
-    pub fn package(&self, name: &str) -> Option<AddedPackage> {
+    pub(crate) fn package(&self, name: &str) -> Option<AddedPackage> {
         let added = AddedPackage::deserialize(self.packages.get(name)?).ok()?;
         PLUGINS.contains(&added.source.as_str()).then_some(added)
     }

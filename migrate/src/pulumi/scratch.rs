@@ -33,7 +33,7 @@ pub(crate) struct ScratchBackend {
 }
 
 impl ScratchBackend {
-    pub fn new() -> Result<Self> {
+    pub(crate) fn new() -> Result<Self> {
         let (passphrase, salt, mut key) = (random_uuid(), rand::random::<[u8; 8]>(), [0; 32]);
         ring::pbkdf2::derive(ring::pbkdf2::PBKDF2_HMAC_SHA256, ITERATIONS, &salt, passphrase.as_bytes(), &mut key);
         let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).map_err(Error::new)?);
@@ -75,7 +75,7 @@ impl ScratchBackend {
     }
 
     /// Adds a stack, whose secrets are in plaintext.
-    pub fn add(&self, project: &str, stack: &str, deployment: &Deployment) -> Result<()> {
+    pub(crate) fn add(&self, project: &str, stack: &str, deployment: &Deployment) -> Result<()> {
         let mut document = deployment.document().clone();
         let mut latest = document["deployment"].take();
         self.encrypt_secrets(&mut latest)?;
@@ -86,7 +86,7 @@ impl ScratchBackend {
     }
 
     /// Copies the stack that a `StackReference` in `project` names, unless it belongs to an organization in Pulumi Cloud.
-    pub async fn add_referenced_stack(&self, from: &Stack<'_>, project: &str, name: &str) -> Result<()> {
+    pub(crate) async fn add_referenced_stack(&self, from: &Stack<'_>, project: &str, name: &str) -> Result<()> {
         let (project, stack) = match name.split('/').collect::<Vec<_>>()[..] {
             [stack] | [ORGANIZATION, stack] => (project, stack),
             [ORGANIZATION, project, stack] => (project, stack),
@@ -98,7 +98,7 @@ impl ScratchBackend {
     }
 
     /// Previews the program of `stack` against the copy of that stack.
-    pub async fn preview(&self, stack: &Stack<'_>, settings: &Settings, refreshes: bool) -> Result<Vec<Step>> {
+    pub(crate) async fn preview(&self, stack: &Stack<'_>, settings: &Settings, refreshes: bool) -> Result<Vec<Step>> {
         let mut config = Map::new();
         for (key, setting) in settings {
             let value = match &setting.object_value {

@@ -44,27 +44,27 @@ pub(crate) struct Block {
 }
 
 impl Block {
-    pub fn names(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
         argument_names(&self.body).into_iter()
     }
 
-    pub fn has(&self, name: &str) -> bool {
+    pub(crate) fn has(&self, name: &str) -> bool {
         self.arguments.contains_key(name)
     }
 
     /// An argument, or the blocks of one type. Returns `None` if it is absent or cannot be parsed.
-    pub fn argument(&self, name: &str) -> Option<&Expression> {
+    pub(crate) fn argument(&self, name: &str) -> Option<&Expression> {
         let parse = || hcl_edit::parser::parse_expr(&argument_source(&self.body, name)).ok();
         self.arguments.get(name)?.get_or_init(parse).as_ref()
     }
 
     /// Whether a variable or an output is declared as sensitive.
-    pub fn is_sensitive(&self) -> bool {
+    pub(crate) fn is_sensitive(&self) -> bool {
         self.body.get("sensitive").is_some_and(|flag| *flag != false)
     }
 
     /// Whether its instances have keys.
-    pub fn is_repeated(&self) -> bool {
+    pub(crate) fn is_repeated(&self) -> bool {
         self.has("count") || self.has("for_each")
     }
 
@@ -83,7 +83,7 @@ pub(crate) struct Requirement {
 
 impl Configuration {
     /// Reads the root module in `folder`, which need not exist. Remote modules that are not installed are skipped.
-    pub fn read(folder: &Path, flavor: Flavor) -> Result<Self> {
+    pub(crate) fn read(folder: &Path, flavor: Flavor) -> Result<Self> {
         let installed = installed_modules(folder);
         let mut configuration = Self::default();
         let mut pending = vec![(Module::default(), folder.to_owned())];
@@ -108,18 +108,18 @@ impl Configuration {
     }
 
     /// The body of the `resource` block for an address.
-    pub fn resource(&self, address: &Address) -> Option<&Json> {
+    pub(crate) fn resource(&self, address: &Address) -> Option<&Json> {
         Some(&self.block(&address.module, &format!("{}.{}", address.type_name, address.resource.name))?.body)
     }
 
     /// The block `TYPE.NAME`, `data.TYPE.NAME`, `module.NAME`, `var.NAME` or `output.NAME`. All local values are the
     /// arguments of the block `local`.
-    pub fn block(&self, module: &Module, name: &str) -> Option<&Block> {
+    pub(crate) fn block(&self, module: &Module, name: &str) -> Option<&Block> {
         self.module(module)?.blocks.get(name)
     }
 
     /// Whether the address has a block, and the kind of key that each `count` and `for_each` produces.
-    pub fn declares(&self, address: &Address) -> bool {
+    pub(crate) fn declares(&self, address: &Address) -> bool {
         let fits = |body: &Json, key: &Option<Key>| match key {
             None => body.get("count").or(body.get("for_each")).is_none(),
             Some(Key::Index(_)) => body.get("count").is_some(),
@@ -134,7 +134,7 @@ impl Configuration {
     }
 
     /// The body of a `provider` block.
-    pub fn provider(&self, block: &ProviderBlock) -> Option<&Json> {
+    pub(crate) fn provider(&self, block: &ProviderBlock) -> Option<&Json> {
         let files = self.module(&block.module)?;
         let wanted = provider_type(&block.source);
         let name = files.requirement(wanted).map_or(wanted, |(name, _)| name);
@@ -142,7 +142,7 @@ impl Configuration {
     }
 
     /// The provider of this type that the configuration requires, explicitly or by using it.
-    pub fn requirement(&self, wanted: &str) -> Option<Requirement> {
+    pub(crate) fn requirement(&self, wanted: &str) -> Option<Requirement> {
         let explicit = self.modules.iter().find_map(|(module, files)| {
             let (name, source) = files.requirement(wanted)?;
             Some(Requirement { local_name: name.to_owned(), source, is_in_root: module.is_root() })
@@ -156,7 +156,7 @@ impl Configuration {
     }
 
     /// The names of the root module's variables.
-    pub fn variables(&self) -> HashSet<String> {
+    pub(crate) fn variables(&self) -> HashSet<String> {
         self.modules
             .iter()
             .take(1)
@@ -166,12 +166,12 @@ impl Configuration {
     }
 
     /// Whether the root module has a `required_providers` block. A module can only have one.
-    pub fn has_required_providers(&self) -> bool {
+    pub(crate) fn has_required_providers(&self) -> bool {
         self.modules.first().is_some_and(|(_, root)| root.required_providers.is_some())
     }
 
     /// Whether OpenTofu encrypts the state or the plan.
-    pub fn has_encryption(&self) -> bool {
+    pub(crate) fn has_encryption(&self) -> bool {
         self.modules.first().is_some_and(|(_, root)| root.has_encryption) || std::env::var_os("TF_ENCRYPTION").is_some()
     }
 }

@@ -21,7 +21,7 @@ pub(crate) struct Lifecycle {
 }
 
 impl Lifecycle {
-    pub fn from_resource(resource: &Json) -> Self {
+    pub(crate) fn from_resource(resource: &Json) -> Self {
         let mut lifecycle = Self::default();
         for (name, value) in labeled_entries(&resource["lifecycle"]) {
             let mut flag = |safe: bool| {

@@ -52,7 +52,7 @@ pub(crate) struct Workspace<'a> {
 }
 
 impl<'a> Workspace<'a> {
-    pub fn new(options: &'a Options, overrides: &'a Overrides) -> Result<Self> {
+    pub(crate) fn new(options: &'a Options, overrides: &'a Overrides) -> Result<Self> {
         for file in &overrides.variable_files {
             let hint = "the path of --var-file is relative to the current folder";
             std::fs::metadata(file).map_err(|error| Error::io("read", file)(error).hint(hint))?;
@@ -83,7 +83,7 @@ impl<'a> Workspace<'a> {
 
     /// The commands for the user that remove these addresses from the state. Each names the workspace, because the user
     /// may select another one.
-    pub async fn removal_commands(&self, addresses: &[String]) -> Result<Vec<String>> {
+    pub(crate) async fn removal_commands(&self, addresses: &[String]) -> Result<Vec<String>> {
         let (shell, name, folder) = (Shell::current(), self.name().await?, format!("-chdir={}", self.folder.display()));
         let flags: Vec<_> = self.early_variable_flags().collect();
         let start = [self.flavor.program(), &folder, "state", "rm"].into_iter().chain(flags.iter().map(String::as_str));
@@ -92,7 +92,7 @@ impl<'a> Workspace<'a> {
     }
 
     /// The state as JSON, or an empty string if there is none.
-    pub async fn pull(&self) -> Result<String> {
+    pub(crate) async fn pull(&self) -> Result<String> {
         if !self.folder.is_dir() {
             return Ok(String::new());
         }
@@ -107,7 +107,7 @@ impl<'a> Workspace<'a> {
     }
 
     /// Replaces the state. The tool takes the lock, and rejects the state unless its serial is the highest.
-    pub async fn push(&self, state: &str) -> Result<()> {
+    pub(crate) async fn push(&self, state: &str) -> Result<()> {
         self.command("state push")
             .arguments(self.early_variable_flags())
             .arguments(["-"])
@@ -117,16 +117,16 @@ impl<'a> Workspace<'a> {
             .map(drop)
     }
 
-    pub async fn init(&self) -> Result<()> {
+    pub(crate) async fn init(&self) -> Result<()> {
         self.command("init").arguments(["-input=false"]).arguments(self.early_variable_flags()).run().await.map(drop)
     }
 
-    pub async fn format(&self, code: String) -> Result<String> {
+    pub(crate) async fn format(&self, code: String) -> Result<String> {
         self.command("fmt").arguments(["-"]).input(code).run().await
     }
 
     /// Whether this version of the tool accepts `destroy = false` in a resource's `lifecycle`.
-    pub async fn can_retain(&self) -> Result<bool> {
+    pub(crate) async fn can_retain(&self) -> Result<bool> {
         let folder = scratch_folder()?;
         let (file, code) =
             (folder.path().join("main.tf"), "resource terraform_data probe {\nlifecycle { destroy = false }\n}\n");

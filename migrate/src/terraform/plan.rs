@@ -33,7 +33,7 @@ struct Values {
 
 impl Workspace<'_> {
     /// Runs a plan with these flags. `prepare` adds to the environment of each command.
-    pub async fn plan(&self, flags: &[String], prepare: impl Fn(Command) -> Command) -> Result<Vec<Change>> {
+    pub(crate) async fn plan(&self, flags: &[String], prepare: impl Fn(Command) -> Command) -> Result<Vec<Change>> {
         // The plan holds secrets, so it is saved in a private folder.
         let folder = scratch_folder()?;
         let file = folder.path().join("plan");

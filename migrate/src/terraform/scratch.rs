@@ -29,7 +29,7 @@ pub(crate) struct ScratchBackend<'a> {
 
 impl<'a> ScratchBackend<'a> {
     /// Stores `state`, which OpenTofu encrypts if the configuration `has_encryption`.
-    pub async fn new(workspace: &'a Workspace<'a>, state: &str, has_encryption: bool) -> Result<Self> {
+    pub(crate) async fn new(workspace: &'a Workspace<'a>, state: &str, has_encryption: bool) -> Result<Self> {
         let (name, folder) = (workspace.name().await?, scratch_folder()?);
         let root = folder.path().join("root");
         let inside = if name == "default" { root.clone() } else { root.join("terraform.tfstate.d").join(&name) };
@@ -61,7 +61,7 @@ impl<'a> ScratchBackend<'a> {
     }
 
     /// Plans the real configuration against the scratch state.
-    pub async fn plan(&self, flags: &[String]) -> Result<Vec<Change>> {
+    pub(crate) async fn plan(&self, flags: &[String]) -> Result<Vec<Change>> {
         let flags = [flags, &[format!("-state={}", self.state.display())]].concat();
         self.workspace.plan(&flags, |command| self.prepare(command)).await
     }

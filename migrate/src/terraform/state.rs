@@ -75,7 +75,7 @@ pub(crate) struct Instance {
 
 impl State {
     /// Parses the output of `terraform state pull`. Without a state, this starts a new lineage.
-    pub fn parse(text: &str) -> Result<Self> {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
         let mut state = match text.trim() {
             "" => Self { version: VERSION, ..Self::default() },
             text => serde_json::from_str(text).map_err(|error| Error::invalid_json("the Terraform state", &error))?,
@@ -93,14 +93,14 @@ impl State {
     }
 
     /// The lineage and serial of a state, which change with every write. Other parts have no stable order.
-    pub fn revision(text: &str) -> Result<Option<(String, u64)>> {
+    pub(crate) fn revision(text: &str) -> Result<Option<(String, u64)>> {
         let state = Self::parse(text)?;
         // The tool can invent a lineage for a state that was never written.
         Ok((state.serial > 0 || !state.resources.is_empty()).then_some((state.lineage, state.serial)))
     }
 
     /// The JSON text of this state without some instances.
-    pub fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String> {
+    pub(crate) fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String> {
         let mut state = Self::parse(&serde_json::to_string(self).map_err(Error::new)?)?;
         for resource in state.resources.iter_mut().filter(|resource| resource.is_managed()) {
             let mut address = resource.address()?;
@@ -113,7 +113,7 @@ impl State {
     }
 
     /// Every instance of a managed resource, including deposed objects.
-    pub fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>> {
+    pub(crate) fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>> {
         let mut instances = Vec::new();
         for resource in self.resources.iter().filter(|resource| resource.is_managed()) {
             let address = resource.address()?;
@@ -128,7 +128,7 @@ impl State {
 
 impl Resource {
     /// A managed resource without instances.
-    pub fn new(address: &Address) -> Self {
+    pub(crate) fn new(address: &Address) -> Self {
         Self {
             module: address.module.to_state_syntax(),
             mode: "managed".to_owned(),
@@ -138,7 +138,7 @@ impl Resource {
         }
     }
 
-    pub fn add(&mut self, mut instance: Instance, provider: &ProviderBlock) {
+    pub(crate) fn add(&mut self, mut instance: Instance, provider: &ProviderBlock) {
         if provider.key.is_some() || self.instances.iter().any(|other| other.provider.is_some()) {
             instance.provider = Some(provider.to_string());
         } else {
@@ -147,15 +147,15 @@ impl Resource {
         self.instances.push(instance);
     }
 
-    pub fn provider_of(&self, instance: &Instance) -> Option<ProviderBlock> {
+    pub(crate) fn provider_of(&self, instance: &Instance) -> Option<ProviderBlock> {
         ProviderBlock::parse(instance.provider.as_ref().or(self.provider.as_ref())?)
     }
 
-    pub fn is_managed(&self) -> bool {
+    pub(crate) fn is_managed(&self) -> bool {
         self.mode == "managed"
     }
 
-    pub fn address(&self) -> Result<Address> {
+    pub(crate) fn address(&self) -> Result<Address> {
         let module = match &self.module {
             Some(path) => Module::split(path).ok_or_else(|| Error::new(format!("invalid module address {path}")))?.0,
             None => Module::default(),
@@ -166,7 +166,7 @@ impl Resource {
 
 impl Instance {
     /// The schema version, private data and identity.
-    pub fn metadata(&self) -> Result<StateMetadata> {
+    pub(crate) fn metadata(&self) -> Result<StateMetadata> {
         let private = STANDARD.decode(&self.private).map_err(|_| Error::new("its private data is not base64"))?;
         let identity =
             self.identity.clone().map(|raw| StoredIdentity { schema_version: self.identity_schema_version, raw });
@@ -178,7 +178,7 @@ impl Instance {
         })
     }
 
-    pub fn new(attributes: Json, kept: StateMetadata) -> Self {
+    pub(crate) fn new(attributes: Json, kept: StateMetadata) -> Self {
         Self {
             schema_version: kept.schema_version,
             attributes: Some(attributes),
@@ -201,14 +201,14 @@ pub(crate) struct ProviderBlock {
 }
 
 impl ProviderBlock {
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let (module, steps) = Module::split(text)?;
         let (provider, rest) = steps.split_first()?;
         let Some(Key::Name(source)) = provider.key.clone() else { return None };
         (rest.len() <= 1).then(|| Self::new(module, source, rest.first()))
     }
 
-    pub fn new(module: Module, source: String, alias: Option<&Step>) -> Self {
+    pub(crate) fn new(module: Module, source: String, alias: Option<&Step>) -> Self {
         Self {
             module,
             source,
@@ -218,21 +218,21 @@ impl ProviderBlock {
     }
 
     /// The text that follows the provider's name in a reference, such as `.site["eu"]`.
-    pub fn suffix(&self) -> String {
+    pub(crate) fn suffix(&self) -> String {
         self.alias.clone().map(|name| format!(".{}", Step { name, key: self.key.clone() })).unwrap_or_default()
     }
 
     /// The name of the explicit Pulumi provider that stands for this block, or `None` for the default provider.
-    pub fn pulumi_name(&self) -> Option<String> {
+    pub(crate) fn pulumi_name(&self) -> Option<String> {
         (!self.module.is_root() || self.alias.is_some()).then(|| self.title())
     }
 
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         format!("{}{}{}", self.module, provider_type(&self.source), self.suffix())
     }
 
     /// The inverse of [`Self::pulumi_name`].
-    pub fn from_pulumi_name(name: &str, source: &str) -> Option<Self> {
+    pub(crate) fn from_pulumi_name(name: &str, source: &str) -> Option<Self> {
         let (module, steps) = Module::split(name)?;
         let block = Self::new(module, source.to_owned(), steps.get(1));
         (block.pulumi_name()? == name).then_some(block)

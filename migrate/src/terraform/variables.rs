@@ -25,7 +25,7 @@ pub(crate) struct Variables {
 }
 
 impl Variables {
-    pub fn find(workspace: &Workspace<'_>) -> Result<Self> {
+    pub(crate) fn find(workspace: &Workspace<'_>) -> Result<Self> {
         let environment =
             std::env::vars_os().filter_map(|(name, _)| Some(name.to_str()?.strip_prefix("TF_VAR_")?.into()));
         let mut variables = Self { loaded: environment.collect(), ..Self::default() };
@@ -78,7 +78,7 @@ pub(crate) struct EvaluatedValue {
 
 impl Workspace<'_> {
     /// Evaluates expressions of one line each in the root module. An unknown, ephemeral or invalid value is `None`.
-    pub async fn evaluate(&self, sources: &[&str]) -> Result<Vec<Option<EvaluatedValue>>> {
+    pub(crate) async fn evaluate(&self, sources: &[&str]) -> Result<Vec<Option<EvaluatedValue>>> {
         // The console prints each element on a line, and replaces the first of a pair if the value is sensitive.
         let pair = |source: &&str| {
             let encoded = format!("base64encode(jsonencode({source}))");

@@ -20,7 +20,7 @@ pub(super) struct Destination<'d> {
 }
 
 impl<'d> Destination<'d> {
-    pub fn new(deployment: Option<&'d Deployment>) -> Result<Self> {
+    pub(super) fn new(deployment: Option<&'d Deployment>) -> Result<Self> {
         if deployment.is_some_and(|deployment| !deployment.pending_operations.is_empty()) {
             return Err(Error::new(
                 "the destination stack has pending operations, which writing the state would discard",
@@ -41,12 +41,12 @@ impl<'d> Destination<'d> {
         })
     }
 
-    pub fn has_name(&self, name: &str) -> bool {
+    pub(super) fn has_name(&self, name: &str) -> bool {
         self.names.contains(name)
     }
 
     /// Rejects a resource that would overwrite another one, or that would be managed twice.
-    pub fn admit(&mut self, mut resource: Resource) -> Result<Resource> {
+    pub(super) fn admit(&mut self, mut resource: Resource) -> Result<Resource> {
         let key = (Arc::clone(&resource.token), resource.destination.clone());
         if let Some(other) = self.claimed.insert(key, resource.address.clone()) {
             return Err(Error::new(format!("it has the same Pulumi name as {other}")).hint("change the name map"));

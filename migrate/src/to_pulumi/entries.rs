@@ -62,7 +62,7 @@ impl Additions<'_> {
 
 impl Placement<'_> {
     /// Takes the places from a preview. Returns the resources that the program does not declare.
-    pub fn apply_preview(&mut self, steps: &[Step]) -> Vec<String> {
+    pub(super) fn apply_preview(&mut self, steps: &[Step]) -> Vec<String> {
         let is_declared = |step: &&Step| matches!(step.op.as_str(), "create" | "same" | "update" | "replace");
         self.declared = steps.iter().filter(is_declared).filter_map(|step| step.new_state.clone()).collect();
         let declared = index_by_name(&self.declared);
@@ -75,7 +75,7 @@ impl Placement<'_> {
     }
 
     /// The entries to append to `deployment`.
-    pub fn entries(&self, deployment: &Deployment) -> Result<PlacedEntries> {
+    pub(super) fn entries(&self, deployment: &Deployment) -> Result<PlacedEntries> {
         let live = || deployment.resources.iter().filter(|entry| !entry.delete);
         let mut additions = Additions {
             existing: live().map(|entry| (entry.urn.as_str(), entry)).collect(),

@@ -21,21 +21,21 @@ pub(super) struct ExistingProgram {
 }
 
 impl ExistingProgram {
-    pub fn read(folder: &Path) -> Self {
+    pub(super) fn read(folder: &Path) -> Self {
         let mut program = Self::default();
         program.add_folder(folder, SEARCH_DEPTH);
         program
     }
 
-    pub fn identifier(&self, token: &str, name: &str) -> Option<&String> {
+    pub(super) fn identifier(&self, token: &str, name: &str) -> Option<&String> {
         self.identifiers.get(&(qualified_class(token), name.to_owned()))
     }
 
-    pub fn identifiers(&self) -> impl Iterator<Item = &String> {
+    pub(super) fn identifiers(&self) -> impl Iterator<Item = &String> {
         self.identifiers.values()
     }
 
-    pub fn reads_key(&self, key: &str) -> bool {
+    pub(super) fn reads_key(&self, key: &str) -> bool {
         self.keys.contains(key)
     }
 

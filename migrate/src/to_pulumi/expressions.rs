@@ -66,7 +66,7 @@ pub(super) struct Position {
 }
 
 impl Position {
-    pub fn child(&self, text: &str, selectors: impl IntoIterator<Item = Selector>) -> Self {
+    pub(super) fn child(&self, text: &str, selectors: impl IntoIterator<Item = Selector>) -> Self {
         let mut next = self.clone();
         next.variable = None;
         next.text.push_str(text);
@@ -78,7 +78,7 @@ impl Position {
 impl Writer<'_> {
     /// Converts the owner's inputs. The `variable` ones are read from the configuration as a whole. Each input that is
     /// unknown or `variable` becomes an output that depends on its configuration key.
-    pub fn properties(
+    pub(super) fn properties(
         &mut self,
         names: &ObjectNames,
         inputs: &mut PropertyMap,

@@ -33,28 +33,28 @@ pub(super) struct Package {
 }
 
 impl Package {
-    pub fn name(&self) -> &str {
+    pub(super) fn name(&self) -> &str {
         &self.converter.package().name
     }
 
-    pub fn version(&self) -> &str {
+    pub(super) fn version(&self) -> &str {
         &self.converter.package().version
     }
 
     /// Another instance of the package.
-    pub async fn reload(&self, source: &Source<'_>) -> Result<Converter> {
+    pub(super) async fn reload(&self, source: &Source<'_>) -> Result<Converter> {
         let parameter =
             if self.arguments.is_empty() { Parameter::None } else { Parameter::Arguments(self.arguments.clone()) };
         package::load(source.host, parameter, &source.options.pulumi_folder).await
     }
 
     /// The location as seen from the project, so that it also works in other checkouts.
-    pub fn location_from(&self, project: &Path) -> Option<String> {
+    pub(super) fn location_from(&self, project: &Path) -> Option<String> {
         let location = self.location.as_ref()?;
         relative(location, project).filter(|_| location.iter().next() == project.iter().next())
     }
 
-    pub fn arguments_from(&self, project: &Path) -> Vec<String> {
+    pub(super) fn arguments_from(&self, project: &Path) -> Vec<String> {
         let portable = |argument: &String| match self.location_from(project) {
             Some(location) if Path::new(argument).is_absolute() => location,
             _ => argument.clone(),
@@ -71,7 +71,7 @@ pub(super) struct Packages {
 
 impl Packages {
     /// The index of the package for a provider's source address. Each is loaded once.
-    pub async fn get_or_load(
+    pub(super) async fn get_or_load(
         &mut self,
         source: &str,
         context: &Source<'_>,
@@ -95,7 +95,7 @@ impl Packages {
     }
 
     /// The plugin of each package. A package that the project already has keeps its plugin.
-    pub fn plugins(&self) -> Result<Vec<Plugin>> {
+    pub(super) fn plugins(&self) -> Result<Vec<Plugin>> {
         let plugin = |package: &Package| {
             let own = Plugin::from_package(package.converter.package())?;
             let Some(AddedPackage { source, version, .. }) = package.added.clone() else { return Ok(own) };

@@ -64,12 +64,12 @@ pub(super) struct Resource {
 }
 
 impl Resource {
-    pub fn name(&self) -> &str {
+    pub(super) fn name(&self) -> &str {
         urn_name(&self.destination)
     }
 
     /// The resource options with a boolean value.
-    pub fn flags(&self) -> Vec<(&'static str, bool)> {
+    pub(super) fn flags(&self) -> Vec<(&'static str, bool)> {
         let Lifecycle { prevent_destroy, create_before_destroy, retains, .. } = self.lifecycle;
         // Pulumi cannot revert a delete-first replacement of an object that it retains.
         let flags = [
@@ -140,7 +140,7 @@ impl Resource {
     }
 
     /// The one entry in `entries` that stands for this resource.
-    pub fn find_in<'e>(&self, entries: &EntriesByName<'e>) -> Result<Option<&'e Entry>> {
+    pub(super) fn find_in<'e>(&self, entries: &EntriesByName<'e>) -> Result<Option<&'e Entry>> {
         let candidates = entries.get(&(&*self.token, self.name())).into_iter().flatten();
         let mut found = candidates.filter(|entry| self.destination == self.name() || self.destination == entry.urn);
         match (found.next(), found.next()) {
@@ -161,7 +161,7 @@ pub(super) fn index_by_name<'e>(entries: impl IntoIterator<Item = &'e Entry>) ->
 }
 
 impl Plan {
-    pub async fn new(
+    pub(super) async fn new(
         source: &Source<'_>,
         existing: Option<&Deployment>,
         report: &mut Report,
@@ -218,11 +218,11 @@ impl Plan {
         Ok(plan)
     }
 
-    pub fn selected(&self) -> impl Iterator<Item = &Resource> {
+    pub(super) fn selected(&self) -> impl Iterator<Item = &Resource> {
         self.resources.iter().filter(|resource| resource.is_selected)
     }
 
-    pub fn new_resources(&self) -> impl Iterator<Item = &Resource> {
+    pub(super) fn new_resources(&self) -> impl Iterator<Item = &Resource> {
         self.resources.iter().filter(|resource| !resource.is_moved)
     }
 

@@ -51,7 +51,7 @@ fn integer_text(value: &PropertyValue) -> Option<String> {
 }
 
 impl<'p> References<'p> {
-    pub fn new(resources: &'p [Resource]) -> Self {
+    pub(super) fn new(resources: &'p [Resource]) -> Self {
         let mut by_block = HashMap::<_, Vec<_>>::new();
         for (index, resource) in resources.iter().enumerate() {
             by_block.entry(resource.address.block_address()).or_default().push(index);
@@ -61,7 +61,7 @@ impl<'p> References<'p> {
     }
 
     /// The indexes of the instances that an address without some of its keys stands for.
-    pub fn instances(&self, pattern: &Address) -> Vec<usize> {
+    pub(super) fn instances(&self, pattern: &Address) -> Vec<usize> {
         if let Some(&exact) = self.by_address.get(pattern) {
             return vec![exact];
         }
@@ -91,7 +91,7 @@ impl<'p> References<'p> {
     }
 
     /// The output that the whole `value` of the resource `user` comes from.
-    pub fn find_exact(&mut self, user: usize, origins: &Origins, value: &PropertyValue) -> Option<Link> {
+    pub(super) fn find_exact(&mut self, user: usize, origins: &Origins, value: &PropertyValue) -> Option<Link> {
         if origins.references.is_empty() {
             return None;
         }
@@ -113,7 +113,7 @@ impl<'p> References<'p> {
 
     /// The outputs inside a computed string, in ascending order. If the string `is_ordered` like its expression, the order
     /// tells outputs with the same value apart.
-    pub fn find_embedded(
+    pub(super) fn find_embedded(
         &mut self,
         user: usize,
         origins: &Origins,

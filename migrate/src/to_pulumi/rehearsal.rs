@@ -28,7 +28,7 @@ impl Rehearsal<'_> {
     }
 
     /// `earlier` has the steps of a preview of the real stack, which name the other stacks that the program reads.
-    pub async fn preview(
+    pub(super) async fn preview(
         &self,
         mut deployment: Deployment,
         settings: &Settings,
@@ -45,14 +45,19 @@ impl Rehearsal<'_> {
     }
 
     /// The changes of a preview. The state of a new provider is taken from the program, so its update is not one.
-    pub fn changes(&self, steps: &[Step]) -> Vec<Change> {
+    pub(super) fn changes(&self, steps: &[Step]) -> Vec<Change> {
         let providers: Vec<_> = self.placed.entries.iter().filter(|entry| entry.provided_package().is_some()).collect();
         let is_adopted = |change: &Change| change.action == "update" && providers.iter().any(|it| it.urn == change.id);
         steps.iter().filter_map(Step::change).filter(|change| !is_adopted(change)).collect()
     }
 
     /// Fails if a moving resource has a change that Terraform does not plan.
-    pub async fn compare(&self, changes: &[Change], workspace: &Workspace<'_>, console: &mut Console) -> Result<()> {
+    pub(super) async fn compare(
+        &self,
+        changes: &[Change],
+        workspace: &Workspace<'_>,
+        console: &mut Console,
+    ) -> Result<()> {
         let moving = self.placed.urns.iter().zip(&self.plan.resources).filter(|(_, resource)| !resource.is_moved);
         let moving: HashMap<_, _> = moving.collect();
         let mut own: Vec<(&Change, &Resource)> =

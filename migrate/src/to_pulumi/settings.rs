@@ -53,7 +53,7 @@ struct RootExpression {
 
 impl Evaluator<'_> {
     /// Evaluates the settings of all providers with one command.
-    pub async fn settings(
+    pub(super) async fn settings(
         &self,
         providers: &[(&ProviderBlock, &ObjectNames)],
         report: &mut Report,

@@ -41,7 +41,7 @@ pub(super) struct Setup<'a> {
 
 impl Setup<'_> {
     /// Generates the project if there is none, and adds the missing packages. Returns whether the project is new.
-    pub async fn ensure_project(&self, console: &mut Console) -> Result<(Project, bool)> {
+    pub(super) async fn ensure_project(&self, console: &mut Console) -> Result<(Project, bool)> {
         let (folder, marker) = (&self.options.pulumi_folder, self.folder.path(UNFINISHED_MARKER));
         let is_new = Project::read(folder)?.is_none();
         if is_new {
@@ -133,7 +133,7 @@ impl Setup<'_> {
     }
 
     /// Creates the stack. A new project may share its name with an existing one, whose resources were not compared.
-    pub async fn create_empty_stack(&self, console: &mut Console) -> Result<Deployment> {
+    pub(super) async fn create_empty_stack(&self, console: &mut Console) -> Result<Deployment> {
         let name = &self.stack.name;
         let mut deployment = self.stack.export().await?;
         if deployment.is_none() {
@@ -149,7 +149,7 @@ impl Setup<'_> {
 
     /// Sets the variables that the program reads and the settings of its default providers, and requires the user to set
     /// those without a value. A provider without its settings could use the wrong server, account or region.
-    pub async fn apply_configuration(
+    pub(super) async fn apply_configuration(
         &self,
         project: &Project,
         deployment: &Deployment,
@@ -207,7 +207,7 @@ impl Setup<'_> {
     }
 
     /// The error for configuration keys that differ from the `provider` blocks.
-    pub fn settings_mismatch_error(&self, keys: &BTreeSet<String>) -> Error {
+    pub(super) fn settings_mismatch_error(&self, keys: &BTreeSet<String>) -> Error {
         let variables = self.generated.variables.iter().filter(|variable| keys.contains(&variable.key));
         let commands: String = variables.map(|variable| self.set_command(variable)).collect();
         let problem =
@@ -219,7 +219,7 @@ impl Setup<'_> {
     }
 
     /// Generates code for the user to merge into an existing program, and returns the error that says so.
-    pub async fn write_code_to_merge(&self, project: &Project, undeclared: &[String]) -> Result<Error> {
+    pub(super) async fn write_code_to_merge(&self, project: &Project, undeclared: &[String]) -> Result<Error> {
         let folder = self.folder.path("program");
         if folder.exists() {
             std::fs::remove_dir_all(&folder).map_err(Error::io("remove", &folder))?;

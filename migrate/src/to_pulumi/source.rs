@@ -36,7 +36,7 @@ pub(super) struct Source<'a> {
 }
 
 impl<'a> Source<'a> {
-    pub fn read(
+    pub(super) fn read(
         host: &'a dyn Host,
         options: &'a Options,
         workspace: Workspace<'a>,
@@ -84,17 +84,17 @@ impl<'a> Source<'a> {
         })
     }
 
-    pub fn tracer(&self) -> Tracer<'_> {
+    pub(super) fn tracer(&self) -> Tracer<'_> {
         Tracer { configuration: &self.configuration, assigned: &self.variables.assigned }
     }
 
     /// The Pulumi name of an instance, or a URN from the name map.
-    pub fn destination(&self, address: &Address) -> String {
+    pub(super) fn destination(&self, address: &Address) -> String {
         self.names.pulumi_name(address).cloned().unwrap_or_else(|| address.pulumi_name())
     }
 
     /// The instances that the targets select.
-    pub fn selected(&self) -> Result<Vec<&StoredInstance<'a>>> {
+    pub(super) fn selected(&self) -> Result<Vec<&StoredInstance<'a>>> {
         if self.instances.is_empty() {
             return Err(Error::new(format!(
                 "the Terraform workspace in {} has no resources",
@@ -112,7 +112,7 @@ impl<'a> Source<'a> {
     }
 
     /// The resource types of a provider in the whole workspace, which later stages need too.
-    pub fn resource_types(&self, provider: &str) -> BTreeSet<&str> {
+    pub(super) fn resource_types(&self, provider: &str) -> BTreeSet<&str> {
         let uses = |(_, resource, instance): &&StoredInstance<'_>| {
             resource.provider_of(instance).is_some_and(|it| it.source == provider)
         };

@@ -26,7 +26,7 @@ pub(super) struct Variable {
 
 impl Variable {
     /// A variable for `value`, which may be partly unknown.
-    pub fn new(key: String, value: &PropertyValue, shape: &Shape, origin: String) -> Self {
+    pub(super) fn new(key: String, value: &PropertyValue, shape: &Shape, origin: String) -> Self {
         let kind = match (value.plain(), shape) {
             (PropertyValue::String(_), _) | (PropertyValue::Unknown, Shape::String) => Kind::String,
             (PropertyValue::Number(_), _) | (PropertyValue::Unknown, Shape::Number) => Kind::Number,
@@ -49,16 +49,16 @@ impl Variable {
     }
 
     /// The package whose default provider this configures.
-    pub fn package(&self) -> Option<&str> {
+    pub(super) fn package(&self) -> Option<&str> {
         self.key.split_once(':').map(|(package, _)| package)
     }
 
-    pub fn qualified_key(&self, project: &str) -> String {
+    pub(super) fn qualified_key(&self, project: &str) -> String {
         if self.package().is_some() { self.key.clone() } else { format!("{project}:{}", self.key) }
     }
 
     /// Whether the configuration's `text` has another value. Credentials may differ between the tools.
-    pub fn conflicts_with(&self, text: &str) -> bool {
+    pub(super) fn conflicts_with(&self, text: &str) -> bool {
         let parse = |text: &str| serde_json::from_str::<Json>(text).ok().filter(|_| self.kind != Kind::String);
         let differs = |own: &String| own != text && (parse(own).is_none() || parse(own) != parse(text));
         !self.is_secret && self.value.as_ref().is_some_and(differs)

@@ -26,7 +26,7 @@ pub(super) struct Destination<'a> {
 }
 
 impl<'a> Destination<'a> {
-    pub fn new(
+    pub(super) fn new(
         state: &'a State,
         deployment: &'a Deployment,
         configuration: &'a Configuration,
@@ -55,7 +55,7 @@ impl<'a> Destination<'a> {
     }
 
     /// Uses the name map, or the address that the name stands for if the configuration declares it, or a generated name.
-    pub fn address(&mut self, entry: &Entry, type_name: &str) -> Result<Address> {
+    pub(super) fn address(&mut self, entry: &Entry, type_name: &str) -> Result<Address> {
         let (urn, name) =
             self.flat_names.get_key_value(entry.urn.as_str()).ok_or_else(|| Error::new("it has no name"))?;
         let flat = || Address {
@@ -83,7 +83,7 @@ impl<'a> Destination<'a> {
     }
 
     /// Whether the state has this object at `address`. Fails if it has another one there, or this one elsewhere.
-    pub async fn contains_object(
+    pub(super) async fn contains_object(
         &self,
         address: &Address,
         attributes: &Json,

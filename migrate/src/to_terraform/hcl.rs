@@ -44,7 +44,7 @@ pub(super) struct Code {
 }
 
 impl Code {
-    pub fn new(plan: &Plan<'_>, configuration: &Configuration, report: &mut Report, console: &Console) -> Self {
+    pub(super) fn new(plan: &Plan<'_>, configuration: &Configuration, report: &mut Report, console: &Console) -> Self {
         let mut writer =
             Writer { secrets: console.secrets.long(), declared: configuration.variables(), ..Writer::default() };
         let (mut blocks, mut required) = (Body::default(), BTreeMap::new());
@@ -92,7 +92,7 @@ impl Code {
     }
 
     /// The content of a `.tfvars.json` file for the variables that the destination does not set itself.
-    pub fn variable_file(&self, is_set: impl Fn(&str) -> bool) -> Json {
+    pub(super) fn variable_file(&self, is_set: impl Fn(&str) -> bool) -> Json {
         let unset = self.variables.iter().filter(|variable| !is_set(&variable.name));
         unset.map(|variable| (variable.name.clone(), variable.value.clone())).collect()
     }

@@ -56,13 +56,13 @@ pub(super) struct Resource<'d> {
 
 impl Resource<'_> {
     /// If the tool cannot forget a resource instead of deleting it, `retainOnDelete` also blocks the deletion.
-    pub fn prevents_destroy(&self) -> bool {
+    pub(super) fn prevents_destroy(&self) -> bool {
         self.entry.protect || (self.entry.retain_on_delete && !self.retains)
     }
 }
 
 impl<'d> Plan<'d> {
-    pub async fn new(
+    pub(super) async fn new(
         host: &dyn Host,
         options: &Options,
         deployment: &'d Deployment,
@@ -111,7 +111,13 @@ impl<'d> Plan<'d> {
     }
 
     /// Adds the rows of the report, and warnings about the behavior that changes.
-    pub fn review(&mut self, can_retain: bool, options: &Options, configuration: &Configuration, report: &mut Report) {
+    pub(super) fn review(
+        &mut self,
+        can_retain: bool,
+        options: &Options,
+        configuration: &Configuration,
+        report: &mut Report,
+    ) {
         for resource in &mut self.resources {
             resource.retains = can_retain && resource.entry.retain_on_delete;
             review(resource, options, configuration, report);

@@ -57,13 +57,13 @@ pub(super) struct Providers {
 pub(super) type Context<'a> = (&'a dyn Host, &'a Options, &'a Configuration);
 
 impl Providers {
-    pub fn new(destination: &State) -> Self {
+    pub(super) fn new(destination: &State) -> Self {
         let blocks = destination.resources.iter().filter_map(|it| it.provider_of(it.instances.first()?));
         Self { in_use: blocks.collect(), ..Self::default() }
     }
 
     /// The index of the provider for a provider resource. Each is converted once.
-    pub async fn get_or_convert(
+    pub(super) async fn get_or_convert(
         &mut self,
         entry: &Entry,
         context: Context<'_>,

@@ -35,7 +35,7 @@ struct Export {
 pub(super) struct Exports(HashMap<String, Vec<Export>>);
 
 impl Exports {
-    pub fn from_resource(resource: &Resource<'_>) -> Self {
+    pub(super) fn from_resource(resource: &Resource<'_>) -> Self {
         let kinds: Vec<_> = resource.address.type_name.split('_').skip(1).map(str::to_owned).collect();
         let (mut exports, block) = (Self::default(), resource.converter.block().ok());
         for field in resource.converter.names().fields().filter(|_| resource.address.module.is_root()) {
@@ -92,7 +92,7 @@ pub(super) struct Sources {
 }
 
 impl Sources {
-    pub fn from_resource(resource: &Resource<'_>, positions: &HashMap<String, usize>) -> Self {
+    pub(super) fn from_resource(resource: &Resource<'_>, positions: &HashMap<String, usize>) -> Self {
         let recorded = &resource.entry.property_dependencies;
         let argument = |(name, urns): (&String, &Option<Vec<String>>)| {
             let name = &resource.converter.names().by_pulumi(name)?.terraform;
@@ -109,7 +109,7 @@ impl Sources {
     }
 
     /// The arguments that use a resource which is not among their `references`.
-    pub fn unreferenced<'s>(&'s self, references: &'s [(String, usize)]) -> impl Iterator<Item = &'s String> {
+    pub(super) fn unreferenced<'s>(&'s self, references: &'s [(String, usize)]) -> impl Iterator<Item = &'s String> {
         let refers =
             |name: &str, index: usize| references.iter().any(|(path, it)| *it == index && root_argument(path) == name);
         self.arguments
@@ -119,7 +119,7 @@ impl Sources {
     }
 
     /// The first generated value inside `text`, with its position, its resource and the code that refers to it.
-    pub fn find_embedded<'e>(
+    pub(super) fn find_embedded<'e>(
         &self,
         exports: &'e [Exports],
         path: &str,
@@ -136,7 +136,7 @@ impl Sources {
     }
 
     /// The index of the resource that the value at `path` comes from, and the code that refers to it.
-    pub fn find<'e>(&self, exports: &'e [Exports], path: &str, value: &Value) -> Option<(usize, &'e str)> {
+    pub(super) fn find<'e>(&self, exports: &'e [Exports], path: &str, value: &Value) -> Option<(usize, &'e str)> {
         let text = value.as_str()?;
         let (dependencies, is_certain) = match self.arguments.get(root_argument(path)) {
             Some((dependencies, counts)) => (dependencies, counts.get(text) == Some(&1)),

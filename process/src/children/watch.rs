@@ -14,7 +14,7 @@ use std::sync::OnceLock;
 use std::time::SystemTime;
 
 /// The first argument that selects watcher mode.
-pub const WATCHER_ARG: &str = "__watch";
+pub(super) const WATCHER_ARG: &str = "__watch";
 
 /// The environment variable that identifies descendants of denobridge.
 pub const MARK: &str = "DENOBRIDGE_PROCESS";

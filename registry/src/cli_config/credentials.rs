@@ -12,7 +12,7 @@ const PREFIX: &str = "TF_TOKEN_";
 
 /// Tokens by hostname.
 #[derive(Clone, Debug, Default)]
-pub struct Tokens {
+pub(crate) struct Tokens {
     by_host: BTreeMap<String, Token>,
 }
 

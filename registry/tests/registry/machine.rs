@@ -8,14 +8,14 @@ use denobridge_registry::{Environment, InstallError, InstalledProvider, Installe
 use denobridge_registry_testing::{Authority, Registry};
 use tempfile::TempDir;
 
-pub struct Machine {
+pub(crate) struct Machine {
     pub home: TempDir,
     pub variables: BTreeMap<String, String>,
 }
 
 impl Machine {
     /// One that trusts an authority.
-    pub fn new(authority: &Authority) -> Self {
+    pub(crate) fn new(authority: &Authority) -> Self {
         let home = tempfile::tempdir().unwrap();
         fs::write(home.path().join("ca.pem"), authority.certificate()).unwrap();
         let mut machine = Self { home, variables: BTreeMap::new() };
@@ -27,46 +27,49 @@ impl Machine {
         machine
     }
 
-    pub fn set(&mut self, name: &str, value: &str) -> &mut Self {
+    pub(crate) fn set(&mut self, name: &str, value: &str) -> &mut Self {
         self.variables.insert(name.to_owned(), value.to_owned());
         self
     }
 
     /// The CLI configuration.
-    pub fn configure(&self, text: &str) -> &Self {
+    pub(crate) fn configure(&self, text: &str) -> &Self {
         fs::write(self.path(".terraformrc"), text).unwrap();
         self
     }
 
     /// Writes a file below the home folder.
-    pub fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+    pub(crate) fn write(&self, name: &str, content: impl AsRef<[u8]>) {
         fs::create_dir_all(self.path(name).parent().unwrap()).unwrap();
         fs::write(self.path(name), content).unwrap();
     }
 
     /// Adds an unpacked provider to a mirror or cache.
-    pub fn unpack(&self, folder: &str, address: &str, version: &str, platform: &str, content: &[u8]) {
+    pub(crate) fn unpack(&self, folder: &str, address: &str, version: &str, platform: &str, content: &[u8]) {
         let name = address.rsplit('/').next().unwrap();
         self.write(&format!("{folder}/{address}/{version}/{platform}/terraform-provider-{name}"), content);
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.home.path().join(name)
     }
 
-    pub fn environment(&self) -> Environment {
+    pub(crate) fn environment(&self) -> Environment {
         Environment::new(self.variables.clone(), self.home.path())
     }
 
-    pub async fn install_requirement(&self, requirement: &Requirement) -> Result<InstalledProvider, InstallError> {
+    pub(crate) async fn install_requirement(
+        &self,
+        requirement: &Requirement,
+    ) -> Result<InstalledProvider, InstallError> {
         Installer::from_environment(&self.environment())?.install(requirement).await
     }
 
-    pub async fn install(&self, address: &str, version: &str) -> Result<InstalledProvider, InstallError> {
+    pub(crate) async fn install(&self, address: &str, version: &str) -> Result<InstalledProvider, InstallError> {
         self.install_requirement(&Requirement::parse(address, version)?).await
     }
 
-    pub async fn install_recorded(
+    pub(crate) async fn install_recorded(
         &self,
         address: &str,
         version: &str,
@@ -76,12 +79,16 @@ impl Machine {
         self.install_requirement(&Requirement { recorded, ..Requirement::parse(address, version)? }).await
     }
 
-    pub async fn install_offline(&self, address: &str, version: &str) -> Result<InstalledProvider, InstallError> {
+    pub(crate) async fn install_offline(
+        &self,
+        address: &str,
+        version: &str,
+    ) -> Result<InstalledProvider, InstallError> {
         self.install_requirement(&Requirement { offline: true, ..Requirement::parse(address, version)? }).await
     }
 
     /// What a user is told when it does not work, without what differs from run to run.
-    pub async fn install_report(&self, address: &str, version: &str) -> String {
+    pub(crate) async fn install_report(&self, address: &str, version: &str) -> String {
         match self.install(address, version).await {
             Ok(installed) => {
                 format!("installed {}; {}", installed.version, self.normalize(&installed.warnings.join("; ")))
@@ -90,7 +97,7 @@ impl Machine {
         }
     }
 
-    pub fn normalize(&self, text: &str) -> String {
+    pub(crate) fn normalize(&self, text: &str) -> String {
         let text = text.replace(self.home.path().to_str().unwrap(), "HOME");
         let patterns = [
             (r"localhost:\d+", "HOST"),
@@ -105,12 +112,12 @@ impl Machine {
     }
 
     /// The cache's folder for a version.
-    pub fn cache_path(&self, address: &str, version: &str) -> PathBuf {
+    pub(crate) fn cache_path(&self, address: &str, version: &str) -> PathBuf {
         self.path(".pulumi/dynamic_tf_plugins").join(address).join(version)
     }
 
     /// The names in a folder, in order.
-    pub fn file_names(&self, folder: &Path) -> Vec<String> {
+    pub(crate) fn file_names(&self, folder: &Path) -> Vec<String> {
         let entries = fs::read_dir(folder).into_iter().flatten().flatten();
         let mut names: Vec<_> = entries.map(|entry| self.normalize(&entry.file_name().to_string_lossy())).collect();
         names.sort();
@@ -119,7 +126,7 @@ impl Machine {
 }
 
 /// An authority, a registry that it vouches for, and a machine that trusts it.
-pub async fn setup_registry() -> (Authority, Registry, Machine) {
+pub(crate) async fn setup_registry() -> (Authority, Registry, Machine) {
     let authority = Authority::new();
     let registry = Registry::start(&authority).await;
     let machine = Machine::new(&authority);

@@ -8,12 +8,12 @@ use denobridge_registry_testing::{Fault, Package, Reply, SigningKey, platform};
 use super::machine::{Machine, setup_registry};
 
 /// A platform that the tests do not run on.
-pub const OTHER_PLATFORM: &str = "windows_arm64";
+pub(crate) const OTHER_PLATFORM: &str = "windows_arm64";
 const EXECUTABLE: &str = "terraform-provider-random";
 const MIRRORED: &str = "unreachable.example/acme/random";
 const FILESYSTEM_MIRROR: &str = "provider_installation { filesystem_mirror { path = \"mirror\" } }";
 
-pub fn package(platform: &str, content: &[u8]) -> Package {
+pub(crate) fn package(platform: &str, content: &[u8]) -> Package {
     Package::new("acme/random", "1.0.0").without_files().file(EXECUTABLE, content).for_platforms(&[platform])
 }
 
@@ -21,11 +21,11 @@ fn h1(content: &[u8]) -> PackageHash {
     PackageHash::of_files([(EXECUTABLE, Sum::of(content))])
 }
 
-pub fn zh(content: &[u8]) -> PackageHash {
+pub(crate) fn zh(content: &[u8]) -> PackageHash {
     PackageHash::Archive(Sum::of(&package(OTHER_PLATFORM, content).archive()))
 }
 
-pub async fn checksums(machine: &Machine, address: &str) -> Checksums {
+pub(crate) async fn checksums(machine: &Machine, address: &str) -> Checksums {
     let installer = Installer::from_environment(&machine.environment()).unwrap();
     let requirement = Requirement::parse(address, "1.0.0").unwrap();
     installer.checksums(&requirement, &installer.install(&requirement).await.unwrap()).await

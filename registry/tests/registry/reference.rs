@@ -6,11 +6,11 @@ use std::process::Command;
 
 use super::machine::Machine;
 
-pub const TOOLS: [&str; 2] = ["terraform", "tofu"];
+pub(crate) const TOOLS: [&str; 2] = ["terraform", "tofu"];
 
 /// Runs `init` in a new project, and returns its output.
 #[expect(clippy::expect_used, reason = "a missing tool must fail the test")]
-pub async fn init(tool: &str, machine: &Machine, address: &str, version: &str) -> Result<String, String> {
+pub(crate) async fn init(tool: &str, machine: &Machine, address: &str, version: &str) -> Result<String, String> {
     let pinned = format!("{}/../.tools/bin/{tool}", env!("CARGO_MANIFEST_DIR"));
     let program = std::env::var_os(format!("DENOBRIDGE_TEST_{}", tool.to_uppercase())).unwrap_or_else(|| pinned.into());
     let folder = machine.path("project");
@@ -29,14 +29,14 @@ pub async fn init(tool: &str, machine: &Machine, address: &str, version: &str) -
 }
 
 /// The hashes that the last `init` recorded.
-pub fn locked_hashes(machine: &Machine) -> BTreeSet<String> {
+pub(crate) fn locked_hashes(machine: &Machine) -> BTreeSet<String> {
     let lock = fs::read_to_string(machine.path("project/.terraform.lock.hcl")).unwrap();
     let quoted = lock.split('"').filter(|text| text.starts_with("h1:") || text.starts_with("zh:"));
     quoted.map(str::to_owned).collect()
 }
 
 /// Checks that both tools and denobridge install the same version with the same hashes, and returns that version.
-pub async fn install_with_all(machine: &Machine, address: &str, constraint: &str) -> String {
+pub(crate) async fn install_with_all(machine: &Machine, address: &str, constraint: &str) -> String {
     let installed = machine.install(address, constraint).await.unwrap();
     let hashes: BTreeSet<_> = installed.hashes.iter().map(ToString::to_string).collect();
     for tool in TOOLS {

@@ -10,7 +10,7 @@ use super::package_types::{EvaluateParams, Evaluated, MigrateStateParams, Migrat
 use super::types::{ConfigureParams, Nothing, PropsParams};
 use crate::package::Description;
 
-pub fn document() -> Value {
+pub(super) fn document() -> Value {
     let mut paths = Paths::new();
     paths.add_health();
     paths.add::<ConfigureParams>(

@@ -9,7 +9,7 @@ use super::types::*;
 use crate::package::Description;
 
 /// The methods of a kind of script.
-pub fn document(contract: Contract) -> Value {
+pub(super) fn document(contract: Contract) -> Value {
     let mut methods = Methods::new();
     methods
         .required::<HealthParams, Health>("health", "Checks that the script is ready. Called first in every process.");

@@ -15,7 +15,7 @@ pub(crate) struct Additions(Vec<(Vec<String>, Json)>);
 
 impl Additions {
     /// The fields that `full` has and `base` omits, and the path of the first value that `full` changes.
-    pub fn diff(base: &Value, full: &Json) -> (Self, Option<Vec<String>>) {
+    pub(crate) fn diff(base: &Value, full: &Json) -> (Self, Option<Vec<String>>) {
         let (mut additions, mut changed) = (Self::default(), None);
         additions.collect(Some(base), full, &[], &mut changed);
         (additions, changed)
@@ -43,11 +43,11 @@ impl Additions {
         }
     }
 
-    pub fn load(private: &PrivateData, key: &str) -> Self {
+    pub(crate) fn load(private: &PrivateData, key: &str) -> Self {
         private.get(key).ok().flatten().unwrap_or_default()
     }
 
-    pub fn store(&self, private: &mut PrivateData, key: &str) -> Result<(), Diagnostic> {
+    pub(crate) fn store(&self, private: &mut PrivateData, key: &str) -> Result<(), Diagnostic> {
         private.remove(key);
         if self.is_empty() {
             return Ok(());
@@ -55,18 +55,18 @@ impl Additions {
         private.set(key, self).map_err(|error| Diagnostic::error("Failed to store default values", error.to_string()))
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// `base` with each field that it omits, if the field's parent exists.
-    pub fn apply_to(&self, base: &Value) -> Value {
+    pub(crate) fn apply_to(&self, base: &Value) -> Value {
         let base = if base.is_null() && !self.is_empty() { Value::object::<&str>([]) } else { base.clone() };
         self.0.iter().fold(base, |base, (path, value)| insert_at_path(&base, path, value))
     }
 
     /// The reverse of [`Self::apply_to`]. A field whose value has changed since stays, and so shows as drift.
-    pub fn remove_from(&self, full: &Value, base: &Value) -> Value {
+    pub(crate) fn remove_from(&self, full: &Value, base: &Value) -> Value {
         let mut json = values::to_json(full);
         for (path, value) in &self.0 {
             let Some((name, parents)) = path.split_last() else { continue };

@@ -74,7 +74,7 @@ pub(super) struct ScriptCall<'c> {
 
 impl<'c> ScriptCall<'c> {
     /// `object` identifies the script. Secrets in `object` and `others` are redacted.
-    pub fn new(
+    pub(super) fn new(
         context: &'c Context,
         operation: ScriptMethod,
         object: &Value,
@@ -89,7 +89,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Like [`Self::new`], but without a configured provider.
-    pub fn with_scripts(
+    pub(super) fn with_scripts(
         context: &'c Context,
         scripts: Arc<Scripts>,
         operation: ScriptMethod,
@@ -118,7 +118,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Records whether the prior object had props.
-    pub fn with_prior(mut self, prior: &Value) -> Self {
+    pub(super) fn with_prior(mut self, prior: &Value) -> Self {
         if attribute(prior, "props").is_null() {
             self.left_out.push("currentProps");
         }
@@ -126,30 +126,30 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Sends progress to `progress` instead of the operation's progress sink.
-    pub fn with_progress(mut self, progress: ProgressSink) -> Self {
+    pub(super) fn with_progress(mut self, progress: ProgressSink) -> Self {
         self.progress = Some(progress);
         self
     }
 
     /// Stores an ID that the script reports during the call in `reported_id`.
-    pub fn with_reported_id(mut self, reported_id: &ReportedId) -> Self {
+    pub(super) fn with_reported_id(mut self, reported_id: &ReportedId) -> Self {
         self.reported_id = Some(reported_id.clone());
         self
     }
 
     /// Whether the script depends on provider settings that are unknown until apply.
-    pub async fn needs_unknown_settings(&self) -> bool {
+    pub(super) async fn needs_unknown_settings(&self) -> bool {
         self.scripts.needs_unknown_settings(self.context, &self.spec).await
     }
 
     /// Adds secrets to redact from logs and messages.
-    pub fn with_secrets(mut self, secrets: &Secrets) -> Self {
+    pub(super) fn with_secrets(mut self, secrets: &Secrets) -> Self {
         self.secrets.extend(secrets);
         self
     }
 
     /// Sends the request and returns the raw response.
-    pub async fn send(&self, params: &Json) -> Result<Json, ScriptError> {
+    pub(super) async fn send(&self, params: &Json) -> Result<Json, ScriptError> {
         let options = CallOptions {
             secrets: self.secrets.clone(),
             progress: self.progress.clone(),
@@ -162,13 +162,13 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Sends the request and parses the response.
-    pub async fn request(&self, params: &Json) -> Result<(Response, Diagnostics), Diagnostic> {
+    pub(super) async fn request(&self, params: &Json) -> Result<(Response, Diagnostics), Diagnostic> {
         let json = self.send(params).await.map_err(|error| self.call_failed(&error))?;
         self.parse(json, &[])
     }
 
     /// Parses a response. `unknown` lists the paths of unknown values in the request.
-    pub fn parse(&self, json: Json, unknown: &[Vec<Json>]) -> Result<(Response, Diagnostics), Diagnostic> {
+    pub(super) fn parse(&self, json: Json, unknown: &[Vec<Json>]) -> Result<(Response, Diagnostics), Diagnostic> {
         let mut response = Response::parse(json).map_err(|wrong| self.invalid_response(&wrong))?;
         if let Some((open, secret)) = self.operation.result_fields() {
             response.repair(open, secret);
@@ -178,7 +178,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// The diagnostics of a response or of a listed object.
-    pub fn diagnostics(&self, response: &Response, unknown: &[Vec<Json>]) -> Diagnostics {
+    pub(super) fn diagnostics(&self, response: &Response, unknown: &[Vec<Json>]) -> Diagnostics {
         // A malformed diagnostic must not discard the response, which may contain an object's ID.
         let (reported, wrong) = response.diagnostics();
         let reports = DiagnosticConverter {
@@ -195,7 +195,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Adds the response's results to `object`.
-    pub fn with_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
+    pub(super) fn with_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
         let none = Value::null(Type::Dynamic);
         let value = |member| response.value(member, &none).map_err(|wrong| self.invalid_response(&wrong));
         let (result, sensitive) = (value("result")?, value("sensitiveResult")?);
@@ -203,7 +203,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Reports an error for `done: false`. An omitted `done` counts as success.
-    pub fn check_done(&self, response: &Response, diagnostics: &mut Diagnostics) -> Result<(), Diagnostic> {
+    pub(super) fn check_done(&self, response: &Response, diagnostics: &mut Diagnostics) -> Result<(), Diagnostic> {
         let done = response.get_bool("done").map_err(|wrong| self.invalid_response(&wrong))?;
         if done == Some(false) && !diagnostics.has_errors() {
             diagnostics.push(self.contract_violation("did not complete the operation: it returned `done: false`."));
@@ -212,7 +212,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// The diagnostic for a failed call.
-    pub fn call_failed(&self, error: &ScriptError) -> Diagnostic {
+    pub(super) fn call_failed(&self, error: &ScriptError) -> Diagnostic {
         // Deno decides which kinds exist, but its usage error names a flag that the user never wrote.
         let (permissions, detail) = (&self.spec.permissions, error.detail());
         for (list, entries) in [("allow", &permissions.allow), ("deny", &permissions.deny)] {
@@ -230,12 +230,12 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// The diagnostic for an invalid response.
-    pub fn invalid_response(&self, wrong: &InvalidResponse) -> Diagnostic {
+    pub(super) fn invalid_response(&self, wrong: &InvalidResponse) -> Diagnostic {
         self.operation.invalid_response(&redact_urls(&self.spec.script), wrong)
     }
 
     /// The diagnostic for a contract violation. `what` follows the script's name.
-    pub fn contract_violation(&self, what: impl std::fmt::Display) -> Diagnostic {
+    pub(super) fn contract_violation(&self, what: impl std::fmt::Display) -> Diagnostic {
         self.operation.error(format!("Script {} {what}", redact_urls(&self.spec.script)))
     }
 }

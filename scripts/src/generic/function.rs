@@ -25,9 +25,9 @@ use denobridge_deno::{ScriptError, ScriptErrorKind};
 
 /// Parameter positions, for argument errors.
 mod argument {
-    pub const PATH: usize = 0;
-    pub const FUNCTION: usize = 1;
-    pub const FIRST_VARIADIC: usize = 2;
+    pub(super) const PATH: usize = 0;
+    pub(super) const FUNCTION: usize = 1;
+    pub(super) const FIRST_VARIADIC: usize = 2;
 }
 
 /// The generic function.
@@ -40,12 +40,12 @@ pub(crate) struct ScriptFunction {
 
 impl ScriptFunction {
     /// `deno` overrides the Deno from the environment.
-    pub fn new(runtime: Runtime, deno: Option<PathBuf>) -> Self {
+    pub(crate) fn new(runtime: Runtime, deno: Option<PathBuf>) -> Self {
         Self { runtime, deno, owner: None, scripts: OnceLock::new() }
     }
 
     /// Lets `owner` supply the hints for script errors.
-    pub fn with_hints(self, owner: Arc<dyn HintProvider>) -> Self {
+    pub(crate) fn with_hints(self, owner: Arc<dyn HintProvider>) -> Self {
         Self { owner: Some(owner), ..self }
     }
 

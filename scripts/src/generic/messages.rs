@@ -39,7 +39,7 @@ pub(super) enum ScriptMethod {
 
 impl ScriptMethod {
     /// The method's name in the contract.
-    pub fn method(self) -> &'static str {
+    pub(super) fn method(self) -> &'static str {
         match self {
             Self::Create => "create",
             Self::Read | Self::ReadData => "read",
@@ -78,7 +78,7 @@ impl ScriptMethod {
     }
 
     /// The response fields that hold the method's plain and sensitive outputs, if it has any.
-    pub fn result_fields(self) -> Option<(&'static str, &'static str)> {
+    pub(super) fn result_fields(self) -> Option<(&'static str, &'static str)> {
         match self {
             Self::Create | Self::Read | Self::Update => Some(("state", "sensitiveState")),
             Self::ReadData | Self::Open => Some(("result", "sensitiveResult")),
@@ -95,12 +95,12 @@ impl ScriptMethod {
     }
 
     /// An error diagnostic for this method.
-    pub fn error(self, detail: impl Into<String>) -> Diagnostic {
+    pub(super) fn error(self, detail: impl Into<String>) -> Diagnostic {
         Diagnostic::error(self.summary(), detail)
     }
 
     /// The diagnostic for a failed call. `advice` from the script's owner overrides the default hint.
-    pub fn call_failed(self, error: &ScriptError, advice: Option<String>) -> Diagnostic {
+    pub(super) fn call_failed(self, error: &ScriptError, advice: Option<String>) -> Diagnostic {
         let mut detail = format!("{}.\n\n{}", error.summary(), error.detail());
         let advice = match &error.kind {
             _ if advice.is_some() => advice,
@@ -127,7 +127,7 @@ impl ScriptMethod {
     }
 
     /// The diagnostic for an invalid response.
-    pub fn invalid_response(self, script: &str, wrong: &InvalidResponse) -> Diagnostic {
+    pub(super) fn invalid_response(self, script: &str, wrong: &InvalidResponse) -> Diagnostic {
         self.error(format!(
             "Script {script} returned an invalid response to \"{}\": {wrong}.\n\n\
              hint: this is a bug in the script; `denobridge contract` prints the expected format",
@@ -154,7 +154,7 @@ pub(super) struct DiagnosticConverter<'r> {
 
 impl DiagnosticConverter<'_> {
     /// The diagnostics to show, in the script's order.
-    pub fn convert_all(&self, reported: Vec<ScriptDiagnostic>) -> Diagnostics {
+    pub(super) fn convert_all(&self, reported: Vec<ScriptDiagnostic>) -> Diagnostics {
         reported.into_iter().filter_map(|reported| self.convert(reported)).collect()
     }
 

@@ -38,7 +38,7 @@ pub(super) enum JsonKind {
 }
 
 impl JsonKind {
-    pub fn from_json(json: &Json) -> Self {
+    pub(super) fn from_json(json: &Json) -> Self {
         match json {
             Json::Null => Self::Null,
             Json::Bool(_) => Self::Boolean,
@@ -85,7 +85,7 @@ const CONTRACT_FIELDS: [&str; 12] = [
 
 impl Response {
     /// Parses a response. Null counts as an empty object.
-    pub fn parse(json: Json) -> Result<Self, InvalidResponse> {
+    pub(super) fn parse(json: Json) -> Result<Self, InvalidResponse> {
         match json {
             Json::Object(members) => Ok(Self(members)),
             Json::Null => Ok(Self(Map::new())),
@@ -93,34 +93,34 @@ impl Response {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// A field of any type.
-    pub fn get(&self, member: &str) -> Option<&Json> {
+    pub(super) fn get(&self, member: &str) -> Option<&Json> {
         self.0.get(member).filter(|json| !json.is_null())
     }
 
     /// A string field.
-    pub fn get_str(&self, member: &str) -> Result<Option<&str>, InvalidResponse> {
+    pub(super) fn get_str(&self, member: &str) -> Result<Option<&str>, InvalidResponse> {
         self.get(member).map(|json| json.as_str().ok_or_else(|| type_mismatch(member, "a string", json))).transpose()
     }
 
     /// The object's ID. An empty string counts as absent.
-    pub fn id(&self) -> Result<Option<String>, InvalidResponse> {
+    pub(super) fn id(&self) -> Result<Option<String>, InvalidResponse> {
         let id = self.get("id").filter(|json| json.as_str() != Some(""));
         id.map(|json| object_id::parse(json).ok_or_else(|| type_mismatch("id", "a string or a number", json)))
             .transpose()
     }
 
     /// A boolean field.
-    pub fn get_bool(&self, member: &str) -> Result<Option<bool>, InvalidResponse> {
+    pub(super) fn get_bool(&self, member: &str) -> Result<Option<bool>, InvalidResponse> {
         self.get(member).map(|json| json.as_bool().ok_or_else(|| type_mismatch(member, "a boolean", json))).transpose()
     }
 
     /// The valid diagnostics, and an error for each malformed one.
-    pub fn diagnostics(&self) -> (Vec<ScriptDiagnostic>, Vec<InvalidResponse>) {
+    pub(super) fn diagnostics(&self) -> (Vec<ScriptDiagnostic>, Vec<InvalidResponse>) {
         let Some(json) = self.get("diagnostics") else { return (Vec::new(), Vec::new()) };
         let Some(items) = json.as_array() else {
             return (Vec::new(), vec![type_mismatch("diagnostics", "an array", json)]);
@@ -138,7 +138,7 @@ impl Response {
     /// Works around the Go provider's TypeScript library. When a result has diagnostics, that library does not split
     /// off `sensitive`, and omits the wrapping field for updates and data sources. `open` and `secret` are the
     /// contract's field names for the two parts.
-    pub fn repair(&mut self, open: &str, secret: &str) {
+    pub(super) fn repair(&mut self, open: &str, secret: &str) {
         if self.get("diagnostics").is_none() {
             return;
         }
@@ -159,7 +159,7 @@ impl Response {
     }
 
     /// Converts a field to a value, keeping the types of `prior` where possible.
-    pub fn value(&self, member: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
+    pub(super) fn value(&self, member: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
         let Some(json) = self.get(member) else { return Ok(Value::null(Type::Dynamic)) };
         let value = if prior.is_known() { values::reconcile(prior, json) } else { values::from_json(json) };
         value.map_err(|error| InvalidResponse::Value { member, error })

@@ -142,17 +142,17 @@ type FileVersion = (SystemTime, u64);
 
 impl Scripts {
     /// Whether the Deno settings are unknown, so that no script can run.
-    pub fn deno_is_unknown(&self) -> bool {
+    pub(crate) fn deno_is_unknown(&self) -> bool {
         self.is_unknown
     }
 
     /// Whether a provider setting that affects scripts is unknown: their configuration, permissions or Deno settings.
-    pub fn settings_are_unknown(&self) -> bool {
+    pub(crate) fn settings_are_unknown(&self) -> bool {
         self.is_unknown || self.config_is_unknown
     }
 
     /// Whether an unknown setting affects this script. `config` only affects scripts that request it.
-    pub async fn needs_unknown_settings(&self, context: &Context, spec: &ScriptSpec) -> bool {
+    pub(crate) async fn needs_unknown_settings(&self, context: &Context, spec: &ScriptSpec) -> bool {
         if self.is_unknown || !self.config_is_unknown {
             return self.is_unknown;
         }
@@ -161,7 +161,7 @@ impl Scripts {
     }
 
     /// The run settings for a component's script. Its path, configuration file and permissions must be known.
-    pub fn spec(&self, object: &Value) -> Result<ScriptSpec, ScriptError> {
+    pub(crate) fn spec(&self, object: &Value) -> Result<ScriptSpec, ScriptError> {
         let script = string_attribute(object, "path").unwrap_or_default();
         let failed = |kind| ScriptError { script: script.clone(), method: None, kind };
         if script.is_empty() {
@@ -179,12 +179,12 @@ impl Scripts {
     }
 
     /// Prevents other scripts from replacing this script's processes.
-    pub fn pin(&self, spec: &ScriptSpec) -> Option<PinGuard> {
+    pub(crate) fn pin(&self, spec: &ScriptSpec) -> Option<PinGuard> {
         self.pool.pin(spec)
     }
 
     /// Calls a script. Logging, cancellation and the default progress sink come from `context`.
-    pub async fn call(
+    pub(crate) async fn call(
         &self,
         context: &Context,
         spec: &ScriptSpec,
@@ -230,7 +230,7 @@ impl Scripts {
     }
 
     /// Whether the current version of the script is known to lack `modifyPlan`.
-    pub fn lacks_modify_plan(&self, spec: &ScriptSpec) -> bool {
+    pub(crate) fn lacks_modify_plan(&self, spec: &ScriptSpec) -> bool {
         let mut known = self.without_modify_plan.lock();
         match known.get(spec) {
             Some(version) if *version == file_version(spec) => true,
@@ -243,7 +243,7 @@ impl Scripts {
     }
 
     /// Records that the script lacks `modifyPlan`. `version` must be read before the call.
-    pub fn record_missing_modify_plan(&self, spec: &ScriptSpec, version: Option<FileVersion>) {
+    pub(crate) fn record_missing_modify_plan(&self, spec: &ScriptSpec, version: Option<FileVersion>) {
         let mut known = self.without_modify_plan.lock();
         known.insert(spec.clone(), version);
     }

@@ -42,7 +42,7 @@ const ESSENTIAL_SETTINGS: [&str; 8] = [
 
 impl Settings {
     /// Parses the provider configuration. Deno is not located until a script runs, so it may be missing.
-    pub fn read(config: &Value) -> Result<Self, Diagnostic> {
+    pub(crate) fn read(config: &Value) -> Result<Self, Diagnostic> {
         let limits = read_limits(config)?;
         let is_unknown =
             ESSENTIAL_SETTINGS.iter().any(|name| config.attribute(name).is_some_and(|value| !value.is_wholly_known()));

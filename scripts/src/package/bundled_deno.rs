@@ -18,19 +18,19 @@ pub(super) struct BundledDeno {
 
 impl BundledDeno {
     /// The Deno that is bundled with the package's scripts, if any.
-    pub fn from_package(package: &ScriptPackage) -> Option<Self> {
+    pub(super) fn from_package(package: &ScriptPackage) -> Option<Self> {
         let release = ReleaseFolder::containing(Path::new(&package.scripts.first()?.location))?;
         release.bundled_deno().map(|(program, version)| Self { program, version })
     }
 
     /// The executable, unless `DENOBRIDGE_DENO` is set or `deno_version` excludes it.
-    pub fn select(&self, deno_version: Option<&str>) -> Option<PathBuf> {
+    pub(super) fn select(&self, deno_version: Option<&str>) -> Option<PathBuf> {
         let matches = VersionRequest::parse(deno_version).is_ok_and(|wish| wish.accepts(&self.version));
         (matches && DenoSource::from_environment(None).variable.is_none()).then(|| self.program.clone())
     }
 
     /// Makes the executable the default `deno_binary_path` in a configuration of the generic provider.
-    pub fn apply_default(&self, config: Value) -> Value {
+    pub(super) fn apply_default(&self, config: Value) -> Value {
         let is_unset = config.attribute(PATH_SETTING).is_none_or(|path| path.is_null() || path.as_str() == Some(""));
         match self.select(config.attribute("deno_version").and_then(Value::as_str)).filter(|_| is_unset) {
             Some(program) => config.with_attribute(PATH_SETTING, Value::string(program.to_string_lossy())),

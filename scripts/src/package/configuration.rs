@@ -47,7 +47,7 @@ pub(super) struct Configuration {
 
 impl Configuration {
     /// Reads the package's `config` schema. `provider` is the Terraform type prefix.
-    pub fn read(package: &ScriptPackage, provider: &str) -> Result<Self, TypedError> {
+    pub(super) fn read(package: &ScriptPackage, provider: &str) -> Result<Self, TypedError> {
         let place = SchemaLocation::new("denobridge.json", "config");
         let (mut properties, checker) = match &package.config {
             Some(schema) => {
@@ -89,12 +89,12 @@ impl Configuration {
         })
     }
 
-    pub fn schema(&self) -> Schema {
+    pub(super) fn schema(&self) -> Schema {
         self.schema.clone()
     }
 
     /// Validates the known parts of a configuration.
-    pub fn validate(&self, config: &Value) -> Diagnostics {
+    pub(super) fn validate(&self, config: &Value) -> Diagnostics {
         let mut diagnostics =
             self.parse_settings(&self.apply_defaults(&fallback::with_unknowns(&self.properties, config))).1;
         diagnostics.extend(self.validate_permissions(config.attribute(PERMISSIONS)));
@@ -130,7 +130,7 @@ impl Configuration {
     }
 
     /// Creates the script pool for a configuration.
-    pub fn configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Configured {
+    pub(super) fn configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Configured {
         self.try_configure(runtime, context).unwrap_or_else(|diagnostics| Configured { data: None, diagnostics })
     }
 

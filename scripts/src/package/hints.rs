@@ -28,7 +28,7 @@ pub(super) struct PackageHints {
 }
 
 impl PackageHints {
-    pub fn new(package: &ScriptPackage, provider: &str, grant: Grant) -> Self {
+    pub(super) fn new(package: &ScriptPackage, provider: &str, grant: Grant) -> Self {
         let script = |script: &PackageScript| (script.location.clone(), script.file.clone(), script.asks.clone());
         Self {
             package: package.name.clone(),
@@ -42,17 +42,17 @@ impl PackageHints {
     }
 
     /// Adds the consumer's denials.
-    pub fn with_denials(self, deny: Vec<String>) -> Self {
+    pub(super) fn with_denials(self, deny: Vec<String>) -> Self {
         Self { deny, ..self }
     }
 
     /// Switches to the hints for functions.
-    pub fn for_functions(self) -> Self {
+    pub(super) fn for_functions(self) -> Self {
         Self { of_functions: true, ..self }
     }
 
     /// Warns about overlooked requests. A narrower grant or a denial is deliberate, and causes no warning.
-    pub fn missing_grants_warning(&self) -> Option<Diagnostic> {
+    pub(super) fn missing_grants_warning(&self) -> Option<Diagnostic> {
         let ignored = [self.deny.as_slice(), &self.optional].concat();
         let refused: Vec<(&str, Vec<String>)> = self
             .scripts

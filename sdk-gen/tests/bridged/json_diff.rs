@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// The paths at which they differ, each with both values. Of what one has and the other has not, the path of the whole.
-pub fn differences(expected: &Value, actual: &Value) -> Vec<String> {
+pub(crate) fn differences(expected: &Value, actual: &Value) -> Vec<String> {
     let mut found = Vec::new();
     compare("", expected, actual, &mut found);
     found

@@ -4,39 +4,39 @@ use denobridge_core::cty::Type;
 use denobridge_core::schema::{Attribute, Block, Description, NestedBlock, Nesting, ProviderSchema, Schema};
 use denobridge_sdk_gen::{BasePlugin, ComponentKind, PackageOptions};
 
-pub fn required(name: &str, ty: Type) -> Attribute {
+pub(crate) fn required(name: &str, ty: Type) -> Attribute {
     Attribute { required: true, ..Attribute::new(name, ty) }
 }
 
-pub fn optional(name: &str, ty: Type) -> Attribute {
+pub(crate) fn optional(name: &str, ty: Type) -> Attribute {
     Attribute { optional: true, ..Attribute::new(name, ty) }
 }
 
-pub fn computed(name: &str, ty: Type) -> Attribute {
+pub(crate) fn computed(name: &str, ty: Type) -> Attribute {
     Attribute { computed: true, ..Attribute::new(name, ty) }
 }
 
-pub fn schema(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> Schema {
+pub(crate) fn schema(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> Schema {
     Schema { version: 0, block: Block { attributes, blocks, ..Block::default() } }
 }
 
-pub fn block(name: &str, nesting: Nesting, attributes: Vec<Attribute>) -> NestedBlock {
+pub(crate) fn block(name: &str, nesting: Nesting, attributes: Vec<Attribute>) -> NestedBlock {
     let block = Block { attributes, ..Block::default() };
     NestedBlock { name: name.into(), nesting, block, min_items: 0, max_items: 0 }
 }
 
 /// A provider called `acme` with one resource, `acme_thing`.
-pub fn acme(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> ProviderSchema {
+pub(crate) fn acme(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> ProviderSchema {
     let resources = [("acme_thing".into(), schema(attributes, blocks))].into();
     ProviderSchema { resources, ..ProviderSchema::default() }
 }
 
-pub fn acme_options() -> PackageOptions {
+pub(crate) fn acme_options() -> PackageOptions {
     PackageOptions { name: "acme".to_owned(), version: "1.2.3".to_owned(), ..PackageOptions::default() }
 }
 
 /// The schema of the provider that runs scripts.
-pub fn generic_schema() -> ProviderSchema {
+pub(crate) fn generic_schema() -> ProviderSchema {
     let described = |attribute: Attribute, text: &str| Attribute { description: Description::from(text), ..attribute };
     let permissions = Attribute {
         optional: true,
@@ -80,7 +80,7 @@ pub fn generic_schema() -> ProviderSchema {
     }
 }
 
-pub fn generic_options() -> PackageOptions {
+pub(crate) fn generic_options() -> PackageOptions {
     let name = |kind, terraform: &str, pulumi: &str| ((kind, terraform.to_owned()), pulumi.to_owned());
     PackageOptions {
         name: "denobridge".to_owned(),

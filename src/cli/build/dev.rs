@@ -21,7 +21,7 @@ const DEFAULT_MIRROR: &str = "terraform.d/plugins";
 
 /// Arguments of `denobridge dev`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(crate) struct Arguments {
     #[command(flatten)]
     package: PackageArguments,
     /// The filesystem mirror to install into. Terraform and OpenTofu search the default location automatically.
@@ -30,7 +30,7 @@ pub struct Arguments {
 }
 
 /// Installs the provider and prints the next steps.
-pub async fn run(arguments: Arguments) -> ExitCode {
+pub(crate) async fn run(arguments: Arguments) -> ExitCode {
     print_outcome(install(&arguments).await)
 }
 

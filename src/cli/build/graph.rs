@@ -70,7 +70,7 @@ impl Dependency {
 
 impl Graph {
     /// Runs the `deno info` command `info` once for all scripts. One run per script would be dominated by startup time.
-    pub async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, BuildError> {
+    pub(super) async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, BuildError> {
         const TASK: &str = "resolve the scripts' imports with `deno info`";
         let entry_point = entry_point(scripts)?;
         let json = output(info.arg("--json").arg(entry_point.path())).await.map_err(failed_to(TASK))?;
@@ -86,14 +86,14 @@ impl Graph {
     }
 
     /// The local modules, except those of packages in `node_modules`.
-    pub fn files(&self) -> impl Iterator<Item = PathBuf> {
+    pub(super) fn files(&self) -> impl Iterator<Item = PathBuf> {
         let urls = self.modules.iter().filter(|module| !module.is_installed());
         let urls = urls.filter_map(|module| Url::parse(&module.specifier).ok());
         urls.filter(|url| url.scheme() == "file").filter_map(|url| url.to_file_path().ok())
     }
 
     /// Every import that Deno resolved with the configuration of `project`.
-    pub fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
+    pub(super) fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
         let installed = self.modules.iter().filter(|module| module.is_installed());
         let installed: BTreeSet<&str> = installed.map(|module| module.specifier.as_str()).collect();
         let mut imports = Vec::new();

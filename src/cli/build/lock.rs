@@ -48,7 +48,7 @@ pub(super) struct Package {
 
 impl Lock {
     /// Reads a lock file. Deno writes none if there is nothing to lock, so a missing file counts as empty.
-    pub fn read(path: &Path) -> io::Result<Self> {
+    pub(super) fn read(path: &Path) -> io::Result<Self> {
         let text = match user_file::read_text(path) {
             Ok(text) if !text.trim().is_empty() => text,
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -67,13 +67,13 @@ impl Lock {
         Ok(lock)
     }
 
-    pub fn to_json(&self) -> String {
+    pub(super) fn to_json(&self) -> String {
         // Serializing strings and string maps cannot fail.
         serde_json::to_string_pretty(self).unwrap_or_default() + "\n"
     }
 
     /// Combines the lock files of a package's projects. Earlier ones take precedence.
-    pub fn combine(locks: Vec<Self>) -> Option<Self> {
+    pub(super) fn combine(locks: Vec<Self>) -> Option<Self> {
         let mut combined = locks.into_iter().reduce(|mut earlier, mut later| {
             if earlier.version != later.version {
                 earlier.make_portable();
@@ -92,7 +92,7 @@ impl Lock {
     }
 
     /// Removes the entries that `graph` does not need. Deno downloads every locked npm package, even an unused test tool.
-    pub fn prune(&mut self, graph: &Graph) {
+    pub(super) fn prune(&mut self, graph: &Graph) {
         let mut pending: Vec<&str> = graph.modules.iter().filter_map(|module| module.npm_package.as_deref()).collect();
         let mut used = BTreeSet::new();
         while let Some(id) = pending.pop() {
@@ -120,14 +120,14 @@ impl Lock {
     }
 
     /// Removes the URLs of the builder's npm registry, which Deno rejects on a machine that uses another one.
-    pub fn remove_tarball_urls(&mut self) {
+    pub(super) fn remove_tarball_urls(&mut self) {
         for package in self.npm.values_mut() {
             package.other.shift_remove("tarball");
         }
     }
 
     /// Converts format 5, which needs Deno 2.3, to format 4. Deno reads the removed metadata from the consumer's registry.
-    pub fn make_portable(&mut self) {
+    pub(super) fn make_portable(&mut self) {
         if self.includes_npm_metadata() {
             PORTABLE_VERSION.clone_into(&mut self.version);
             for package in self.npm.values_mut() {
@@ -138,7 +138,7 @@ impl Lock {
     }
 
     /// Whether Deno can load the npm packages without the registry's metadata.
-    pub fn includes_npm_metadata(&self) -> bool {
+    pub(super) fn includes_npm_metadata(&self) -> bool {
         self.version == "5"
     }
 }

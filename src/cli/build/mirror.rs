@@ -21,7 +21,7 @@ pub(super) struct Address {
 
 impl Address {
     /// Validates the value of `--address` for the package `name`.
-    pub fn parse(given: Option<&str>, name: &str) -> Result<Self, BuildError> {
+    pub(super) fn parse(given: Option<&str>, name: &str) -> Result<Self, BuildError> {
         let source = given.map_or_else(|| format!("{LOCAL_NAMESPACE}/{name}"), str::to_owned);
         let invalid = |problem: String| BuildError::Argument { option: "address", given: source.clone(), problem };
         let parts: Vec<&str> = source.split('/').collect();
@@ -35,17 +35,17 @@ impl Address {
     }
 
     /// The address with Terraform's default host.
-    pub fn qualified(&self) -> String {
+    pub(super) fn qualified(&self) -> String {
         if self.has_host { self.source.clone() } else { format!("{TERRAFORM_REGISTRY}/{}", self.source) }
     }
 
     /// The address to use in a configuration. Anyone could register the default namespace in a public registry.
-    pub fn recommended(&self) -> String {
+    pub(super) fn recommended(&self) -> String {
         if self.is_default { format!("{LOCAL_HOST}/{}", self.source) } else { self.source.clone() }
     }
 
     /// The provider's folders in `mirror`. Terraform and OpenTofu have different default hosts.
-    pub fn folders(&self, mirror: &Path) -> Vec<PathBuf> {
+    pub(super) fn folders(&self, mirror: &Path) -> Vec<PathBuf> {
         let opentofu = (!self.has_host).then(|| mirror.join(OPENTOFU_REGISTRY).join(&self.source));
         let local = self.is_default.then(|| mirror.join(self.recommended()));
         [mirror.join(self.qualified())].into_iter().chain(opentofu).chain(local).collect()

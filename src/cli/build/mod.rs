@@ -62,7 +62,7 @@ struct PackageArguments {
 
 /// Arguments of `denobridge build`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     #[command(flatten)]
     package: PackageArguments,
     /// The output folder. Must be empty or not exist.
@@ -136,7 +136,7 @@ fn failed_to<E: ToString>(task: impl Into<String>) -> impl FnOnce(E) -> BuildErr
 }
 
 /// Builds the release and lists the generated files.
-pub async fn run(arguments: Arguments) -> ExitCode {
+pub(super) async fn run(arguments: Arguments) -> ExitCode {
     print_outcome(build_or_clean_up(&arguments).await)
 }
 

@@ -37,7 +37,7 @@ pub(super) struct Staging {
 
 impl Staging {
     /// Stages the package in `folder`.
-    pub async fn create(package: &ScriptPackage, folder: &Path, deno: &Path) -> Result<Self, BuildError> {
+    pub(super) async fn create(package: &ScriptPackage, folder: &Path, deno: &Path) -> Result<Self, BuildError> {
         let folder = &without_dots(folder);
         let temporary = create_private_folder().map_err(failed_to("create a temporary folder"))?;
         let root = without_dots(&temporary.path().join(Release::folder_name(&package.name)));
@@ -126,21 +126,21 @@ impl Staging {
     }
 
     /// A Deno subcommand with the release's configuration. It may update the lock file.
-    pub fn command(&self, subcommand: &str) -> Command {
+    pub(super) fn command(&self, subcommand: &str) -> Command {
         let mut command = command(&self.deno, subcommand, &self.root);
         command.arg("--config").arg(self.root.join(CONFIG)).args(self.import_flag());
         command
     }
 
     /// Makes the lock file usable with any supported Deno and npm registry.
-    pub fn make_portable(&self) -> Result<(), BuildError> {
+    pub(super) fn make_portable(&self) -> Result<(), BuildError> {
         let mut lock = self.read_lock()?;
         lock.make_portable();
         self.write(LOCK, lock.to_json())
     }
 
     /// Freezes the lock file, so that it also stays unchanged when a `--binary` of denobridge 0.1.0 runs the release.
-    pub fn freeze(&self) -> Result<(), BuildError> {
+    pub(super) fn freeze(&self) -> Result<(), BuildError> {
         let path = self.root.join(CONFIG);
         let config = fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?));
         let mut config: serde_json::Value = config.map_err(read_error(&path))?;
@@ -149,25 +149,25 @@ impl Staging {
     }
 
     /// The staged scripts.
-    pub fn scripts(&self) -> Vec<PathBuf> {
+    pub(super) fn scripts(&self) -> Vec<PathBuf> {
         self.package.scripts.iter().map(|script| self.root.join(&script.location)).collect()
     }
 
-    pub fn read_lock(&self) -> Result<Lock, BuildError> {
+    pub(super) fn read_lock(&self) -> Result<Lock, BuildError> {
         read_lock(&self.root.join(LOCK))
     }
 
-    pub fn describe(&self, descriptor: &Descriptor) -> Result<(), BuildError> {
+    pub(super) fn describe(&self, descriptor: &Descriptor) -> Result<(), BuildError> {
         self.write(DESCRIPTOR, format!("{:#}\n", serde_json::json!(descriptor)))
     }
 
     /// Writes a file in the release folder.
-    pub fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<(), BuildError> {
+    pub(super) fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<(), BuildError> {
         write(&self.root.join(name), content)
     }
 
     /// The archive entries that all platforms share.
-    pub fn entries(&self) -> Result<Vec<Entry>, BuildError> {
+    pub(super) fn entries(&self) -> Result<Vec<Entry>, BuildError> {
         let runtime = Path::new(BUNDLED_DENO).parent().unwrap_or(Path::new(BUNDLED_DENO));
         let mut files = list(&self.root)?;
         files.retain(|file| !file.starts_with(runtime) && file != Path::new(NPMRC));
@@ -175,7 +175,7 @@ impl Staging {
     }
 
     /// The archive entry for a path in the release folder.
-    pub fn entry(&self, path: &Path, content: Content, is_program: bool) -> Entry {
+    pub(super) fn entry(&self, path: &Path, content: Content, is_program: bool) -> Entry {
         Entry {
             name: format!("{}/{}", Release::folder_name(&self.package.name), to_slash_path(path)),
             content,

@@ -22,12 +22,12 @@ pub(super) struct Lifecycle<'a, 'p> {
 }
 
 impl<'a, 'p> Lifecycle<'a, 'p> {
-    pub fn new(resource: &'a ResourceHost<'a>, reporter: Reporter<'a, 'p>, stop: &'a CancellationToken) -> Self {
+    pub(super) fn new(resource: &'a ResourceHost<'a>, reporter: Reporter<'a, 'p>, stop: &'a CancellationToken) -> Self {
         Self { resource, reporter, stop, state: None, observed: None, replaced: Vec::new() }
     }
 
     /// Applies each configuration in turn, then imports the object. [`Self::clean_up`] must follow.
-    pub async fn exercise(&mut self, configurations: &[Value], import: bool) -> Option<()> {
+    pub(super) async fn exercise(&mut self, configurations: &[Value], import: bool) -> Option<()> {
         let mut previous = None;
         let mut has_updated = false;
         for config in configurations {
@@ -109,7 +109,7 @@ impl<'a, 'p> Lifecycle<'a, 'p> {
     }
 
     /// Destroys the object through `resource`, which outlasts an interruption. Returns the objects that may remain.
-    pub async fn clean_up(mut self, resource: &ResourceHost<'_>) -> Vec<String> {
+    pub(super) async fn clean_up(mut self, resource: &ResourceHost<'_>) -> Vec<String> {
         let mut deleted = std::mem::take(&mut self.replaced);
         let mut remaining = Vec::new();
         if let Some(state) = self.state.take() {

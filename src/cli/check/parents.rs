@@ -67,7 +67,7 @@ pub(super) struct Parents<'s>(Vec<(&'s Subject, ResourceState)>);
 
 impl<'s> Parents<'s> {
     /// Creates a parent from its first example. Returns `None` after reporting a failure.
-    pub async fn create(&mut self, parent: &'s Subject, host: &Host, findings: &mut Findings<'_>) -> Option<()> {
+    pub(super) async fn create(&mut self, parent: &'s Subject, host: &Host, findings: &mut Findings<'_>) -> Option<()> {
         let example = self.resolve(parent.examples.first()?, host);
         let configurations = parent.configurations(&[example], host, findings.printer).await;
         let config = configurations.inspect_err(|reason| findings.fail(&parent.type_name, reason)).ok()?.pop()?;
@@ -83,7 +83,7 @@ impl<'s> Parents<'s> {
     }
 
     /// Replaces the references in an example with the values of the parents.
-    pub fn resolve(&self, example: &Json, host: &Host) -> Json {
+    pub(super) fn resolve(&self, example: &Json, host: &Host) -> Json {
         match example {
             _ if example[PARENT].is_string() => {
                 references(example).pop().and_then(|(name, field)| self.value(name, field, host)).unwrap_or_default()
@@ -103,7 +103,7 @@ impl<'s> Parents<'s> {
     }
 
     /// Destroys the parents, children first. Returns the objects that may remain.
-    pub async fn clean_up(self, host: &Host, findings: &mut Findings<'_>) -> Vec<String> {
+    pub(super) async fn clean_up(self, host: &Host, findings: &mut Findings<'_>) -> Vec<String> {
         let mut remaining = Vec::new();
         for (parent, state) in self.0.into_iter().rev() {
             let Ok(resource) = parent.resource(host) else { continue };

@@ -32,29 +32,29 @@ pub(super) struct Reporter<'a, 'p> {
 }
 
 impl<'a, 'p> Reporter<'a, 'p> {
-    pub fn new(subject: &'a Subject, resource: &'a ResourceHost<'a>, findings: &'a mut Findings<'p>) -> Self {
+    pub(super) fn new(subject: &'a Subject, resource: &'a ResourceHost<'a>, findings: &'a mut Findings<'p>) -> Self {
         Self { subject, resource, findings, reported: HashSet::new(), stable: HashSet::new() }
     }
 
-    pub fn pass(&self, step: &str) {
+    pub(super) fn pass(&self, step: &str) {
         self.findings.printer.success(step);
     }
 
-    pub fn hint(&self, hint: &str) {
+    pub(super) fn hint(&self, hint: &str) {
         self.findings.printer.note(&format!("hint: {hint}"));
     }
 
-    pub fn warn(&mut self, summary: &str, hint: &str) {
+    pub(super) fn warn(&mut self, summary: &str, hint: &str) {
         self.findings.warn(summary, &format!("hint: {hint}"));
     }
 
-    pub fn fail(&mut self, problem: &str, hint: &str) {
+    pub(super) fn fail(&mut self, problem: &str, hint: &str) {
         self.findings.fail(&self.subject.type_name, problem);
         self.hint(hint);
     }
 
     /// Prints the diagnostics of a step and returns whether it succeeded.
-    pub fn succeeded(&mut self, step: &str, report: &Report) -> bool {
+    pub(super) fn succeeded(&mut self, step: &str, report: &Report) -> bool {
         if report.failed() {
             self.findings.printer.failure(&format!("{step} failed"));
         }
@@ -62,12 +62,12 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     /// Identifies an object by type and id.
-    pub fn object(&self, state: &ResourceState) -> String {
+    pub(super) fn object(&self, state: &ResourceState) -> String {
         format!("{} with id {:?}", self.subject.type_name, self.findings.printer.redacted(id(state)))
     }
 
     /// Reports a successful apply, and the outputs that an update left unchanged.
-    pub fn report_applied(&mut self, plan: &Plan, state: &ResourceState) {
+    pub(super) fn report_applied(&mut self, plan: &Plan, state: &ResourceState) {
         self.pass(&format!("{}: {}", plan.action, self.object(state)));
         let Some(before) = plan.before.as_ref().filter(|_| plan.action == Action::Update) else { return };
         let outputs =
@@ -84,7 +84,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     /// Adds a hint to a failed apply. `state` is the object that is known to exist.
-    pub fn report_apply_failure(&self, plan: &Plan, state: Option<&ResourceState>) {
+    pub(super) fn report_apply_failure(&self, plan: &Plan, state: Option<&ResourceState>) {
         let changed: Vec<_> =
             self.changes(plan).iter().map(|change| format!("`{}`", self.script_path(&change.path))).collect();
         if state.is_none() {
@@ -100,7 +100,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     /// Explains each attribute that forces a replacement between two examples.
-    pub fn explain_replacement(&mut self, plan: &Plan, previous: &Value, config: &Value) {
+    pub(super) fn explain_replacement(&mut self, plan: &Plan, previous: &Value, config: &Value) {
         for path in &plan.requires_replace {
             let name = self.script_path(path);
             // Write-only props force replacement through a computed version attribute.
@@ -122,7 +122,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     /// Reports every difference in a plan that should be empty.
-    pub fn expect_empty(&mut self, plan: &Plan, stage: Stage<'_>) {
+    pub(super) fn expect_empty(&mut self, plan: &Plan, stage: Stage<'_>) {
         let step = match stage {
             Stage::Apply => "apply",
             Stage::Refresh { .. } => "refresh",
@@ -159,7 +159,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
     }
 
     /// Reports the server-chosen values that a refresh removes. A lost prop shows up in the next plan instead.
-    pub fn expect_no_loss(&mut self, config: &Value, applied: &ResourceState, refreshed: &ResourceState) {
+    pub(super) fn expect_no_loss(&mut self, config: &Value, applied: &ResourceState, refreshed: &ResourceState) {
         let [applied, refreshed] = [applied, refreshed].map(|state| self.resource.marked(&state.value));
         let is_configured = |path: &Path| path.find(config).is_some_and(|value| !value.is_null());
         for Difference { path, planned, actual, cause } in differences(&applied, &refreshed) {

@@ -95,17 +95,17 @@ impl Subject {
         })
     }
 
-    pub fn is_named(&self, name: &str) -> bool {
+    pub(super) fn is_named(&self, name: &str) -> bool {
         let stem = Path::new(&self.script.file).file_stem().unwrap_or_default();
         name == self.type_name || name == self.script.file || stem.eq_ignore_ascii_case(name)
     }
 
-    pub fn resource<'h>(&self, host: &'h Host) -> Result<ResourceHost<'h>, Diagnostic> {
+    pub(super) fn resource<'h>(&self, host: &'h Host) -> Result<ResourceHost<'h>, Diagnostic> {
         host.resource(&self.type_name, "check")
     }
 
     /// Whether `keyword` appears anywhere in the schema of a top-level prop.
-    pub fn prop_declares(&self, prop: &str, keyword: &str) -> bool {
+    pub(super) fn prop_declares(&self, prop: &str, keyword: &str) -> bool {
         let Some(props) = &self.script.description.props else { return false };
         // A schema that is composed or uses references is searched as a whole.
         let schema = props["properties"].get(prop).filter(|schema| !contains_key(schema, "$ref"));
@@ -113,7 +113,7 @@ impl Subject {
     }
 
     /// Whether the schema marks a top-level prop or output `x-unreadable`, or a part of it.
-    pub fn is_unreadable(&self, name: &str) -> bool {
+    pub(super) fn is_unreadable(&self, name: &str) -> bool {
         let Description { props, state, sensitive_state, .. } = &self.script.description;
         [props, state, sensitive_state]
             .into_iter()
@@ -122,7 +122,7 @@ impl Subject {
     }
 
     /// Validates examples, whose references to parents must be resolved.
-    pub async fn configurations(
+    pub(super) async fn configurations(
         &self,
         examples: &[Json],
         host: &Host,

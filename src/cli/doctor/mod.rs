@@ -14,7 +14,7 @@ use super::hosts::{HostError, Machine};
 
 /// Arguments of `denobridge doctor`.
 #[derive(Debug, Args)]
-pub struct Arguments {}
+pub(super) struct Arguments {}
 
 /// The status of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,7 +79,7 @@ impl fmt::Display for Finding {
 }
 
 /// Prints the results. Exits with 1 if a check fails.
-pub async fn run(_: &Arguments) -> ExitCode {
+pub(super) async fn run(_: &Arguments) -> ExitCode {
     let findings = checks::run_all(&Machine::current()).await;
     for finding in &findings {
         println!("{finding}");

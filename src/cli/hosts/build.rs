@@ -21,7 +21,7 @@ pub(in crate::cli) enum Build {
 
 impl Build {
     /// Compares `file` with `program`. Returns `None` if the file does not exist or is a broken link.
-    pub fn identify(file: &Path, program: &Path) -> Result<Option<Self>, HostError> {
+    pub(crate) fn identify(file: &Path, program: &Path) -> Result<Option<Self>, HostError> {
         let content = match std::fs::read(file) {
             Ok(content) => content,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),

@@ -31,7 +31,7 @@ pub(in crate::cli) struct LockedProvider {
 impl LockFile {
     /// Reads the lock file of the project in `folder`, with the blocks of providers named `provider_type`. A missing file
     /// is empty.
-    pub fn read(folder: &Path, provider_type: &str) -> Result<Self, HostError> {
+    pub(crate) fn read(folder: &Path, provider_type: &str) -> Result<Self, HostError> {
         let path = folder.join(".terraform.lock.hcl");
         let text = match user_file::read_text(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
@@ -49,7 +49,7 @@ impl LockFile {
     }
 
     /// Replaces the checksums of a provider atomically. The rest of the file is unchanged.
-    pub fn set_hashes(mut self, address: &ProviderAddress, hashes: &[String]) -> Result<(), HostError> {
+    pub(crate) fn set_hashes(mut self, address: &ProviderAddress, hashes: &[String]) -> Result<(), HostError> {
         let outdated = self.providers.iter().find(|locked| locked.address == *address && locked.hashes != hashes);
         let Some(locked) = outdated else { return Ok(()) };
         let newline = if self.text.contains("\r\n") { "\r\n" } else { "\n" };

@@ -21,7 +21,7 @@ pub(in crate::cli) struct Machine {
 
 impl Machine {
     /// The environment of this process.
-    pub fn current() -> Self {
+    pub(crate) fn current() -> Self {
         Self {
             variables: index_by_name(std::env::vars_os(), cfg!(windows)),
             account_home: account_home(),
@@ -31,27 +31,27 @@ impl Machine {
     }
 
     /// The value of a variable, unless it is empty. `name` must be in uppercase.
-    pub fn variable(&self, name: &str) -> Option<&OsString> {
+    pub(crate) fn variable(&self, name: &str) -> Option<&OsString> {
         self.variables.get(name).filter(|value| !value.is_empty())
     }
 
     /// The value of a variable as an absolute path.
-    pub fn folder(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn folder(&self, name: &str) -> Option<PathBuf> {
         self.variable(name).map(|path| self.working_folder.join(path))
     }
 
     /// Finds an executable on `PATH`.
-    pub fn find_on_path(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn find_on_path(&self, name: &str) -> Option<PathBuf> {
         which::which_in_global(name, self.variable("PATH")).ok()?.next()
     }
 
     /// The denobridge executable.
-    pub fn program(&self) -> Result<&Path, HostError> {
+    pub(crate) fn program(&self) -> Result<&Path, HostError> {
         self.program.as_deref().ok_or(HostError::NoProgram)
     }
 
     /// The environment for reading the Terraform CLI configuration.
-    pub fn environment(&self) -> Environment {
+    pub(crate) fn environment(&self) -> Environment {
         let unicode = |(name, value): (&String, &OsString)| Some((name.clone(), value.to_str()?.to_owned()));
         Environment::new(self.variables.iter().filter_map(unicode), &self.working_folder)
     }
@@ -81,7 +81,7 @@ fn account_home() -> Option<PathBuf> {
 #[cfg(test)]
 impl Machine {
     /// A machine whose home folder, working folder and denobridge executable are in `home`.
-    pub fn with_home(home: &Path) -> Self {
+    pub(crate) fn with_home(home: &Path) -> Self {
         let program = home.join("denobridge");
         std::fs::write(&program, "this build").unwrap();
         let variables = [("HOME", home.to_owned()), ("APPDATA", home.to_owned()), ("PATH", home.join("bin"))];

@@ -31,12 +31,12 @@ pub(super) enum Tool {
 
 impl Tool {
     /// The tool's name on denobridge's command line.
-    pub fn argument(self) -> &'static str {
+    pub(super) fn argument(self) -> &'static str {
         if self == Self::Opentofu { "opentofu" } else { self.command() }
     }
 
     /// The name of the tool's executable.
-    pub fn command(self) -> &'static str {
+    pub(super) fn command(self) -> &'static str {
         match self {
             Self::Terraform => "terraform",
             Self::Opentofu => "tofu",

@@ -32,11 +32,11 @@ pub(in crate::cli) struct Plugin<'a> {
 }
 
 impl Plugin<'_> {
-    pub fn folder(&self) -> PathBuf {
+    pub(crate) fn folder(&self) -> PathBuf {
         self.plugins.join(format!("resource-{}-v{}", self.name, self.version))
     }
 
-    pub fn executable(&self) -> PathBuf {
+    pub(crate) fn executable(&self) -> PathBuf {
         executable_in(&self.folder(), self.name)
     }
 
@@ -46,7 +46,7 @@ impl Plugin<'_> {
     }
 
     /// Removes an installation that Pulumi did not finish.
-    pub fn discard_if_partial(&self) -> Result<(), HostError> {
+    pub(crate) fn discard_if_partial(&self) -> Result<(), HostError> {
         if self.partial_marker().exists() {
             remove(&self.folder())?;
         }
@@ -54,7 +54,7 @@ impl Plugin<'_> {
     }
 
     /// Removes the schemas that Pulumi cached for this version. Pulumi does not notice that the executable changed.
-    pub fn clear_schema_cache(&self) -> Result<(), HostError> {
+    pub(crate) fn clear_schema_cache(&self) -> Result<(), HostError> {
         let prefix = format!("{}-{}", self.name, self.version);
         let is_stale =
             |file: &PathBuf| file_name(file).strip_prefix(&prefix).is_some_and(|rest| rest.starts_with(['-', '.']));

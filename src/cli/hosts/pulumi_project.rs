@@ -28,7 +28,7 @@ pub(in crate::cli) struct Project {
 
 impl Project {
     /// Finds the project that contains the working folder.
-    pub fn find(machine: &Machine) -> Result<Option<Self>, HostError> {
+    pub(crate) fn find(machine: &Machine) -> Result<Option<Self>, HostError> {
         let Some((folder, file)) = pulumi_project::find(&machine.working_folder) else { return Ok(None) };
         let text = user_file::read_text(&file).map_err(read_error(&file))?;
         let document = serde_yaml_ng::from_str(&text).map_err(read_error(&file))?;
@@ -36,7 +36,7 @@ impl Project {
     }
 
     /// The folder that `plugins.providers` specifies for a plugin.
-    pub fn plugin_folder(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
+    pub(crate) fn plugin_folder(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
         let provider = self.document["plugins"]["providers"].as_sequence()?.iter().find(|provider| {
             let version = provider["version"].as_str().and_then(parse_version);
             provider["name"].as_str() == Some(name)
@@ -47,7 +47,7 @@ impl Project {
 
     /// Detects a `packages` entry named `denobridge` next to packages that denobridge serves. `pulumi install` substitutes
     /// that entry for every `source: denobridge`, and so generates none of their SDKs.
-    pub fn check_package_names(&self) -> Result<(), HostError> {
+    pub(crate) fn check_package_names(&self) -> Result<(), HostError> {
         let packages = &self.document["packages"];
         let mut entries = packages.as_mapping().into_iter().flatten();
         let is_hidden = entries.any(|(name, package)| name != PROVIDER_NAME && package["source"] == PROVIDER_NAME);
@@ -58,7 +58,7 @@ impl Project {
     }
 
     /// The plugins that the project file, the SDKs and the stacks in a local backend require.
-    pub fn requirements(&self, machine: &Machine) -> BTreeSet<Requirement> {
+    pub(crate) fn requirements(&self, machine: &Machine) -> BTreeSet<Requirement> {
         let packages = self.document["packages"].as_mapping().into_iter().flat_map(|packages| packages.values());
         let mut all: BTreeSet<_> = packages.filter_map(package_requirement).collect();
         all.extend(sdk_files(&self.folder, SDK_DEPTH).iter().filter_map(|file| sdk_requirement(file)));

@@ -28,7 +28,7 @@ pub(in crate::cli) enum Outcome {
 
 impl Outcome {
     /// The outcome of starting `file`.
-    pub fn of(file: Option<PathBuf>, machine: &Machine) -> Result<Self, HostError> {
+    pub(crate) fn of(file: Option<PathBuf>, machine: &Machine) -> Result<Self, HostError> {
         let Some(file) = file else { return Ok(Self::NotInstalled) };
         Ok(Build::identify(&file, machine.program()?)?.map_or(Self::NotInstalled, |build| Self::Runs(build, file)))
     }
@@ -36,7 +36,7 @@ impl Outcome {
 
 impl Selection {
     /// Whether the project runs any build of denobridge for this plugin.
-    pub fn is_denobridge(&self) -> bool {
+    pub(crate) fn is_denobridge(&self) -> bool {
         matches!(self.outcome, Outcome::Runs(Build::Current | Build::Other, _))
     }
 }

@@ -102,7 +102,7 @@ pub(in crate::cli) struct Project<'a> {
 
 impl<'a> Project<'a> {
     /// Reads the root module and the CLI configuration.
-    pub fn open(machine: &'a Machine, tool: Tool) -> Result<Self, HostError> {
+    pub(crate) fn open(machine: &'a Machine, tool: Tool) -> Result<Self, HostError> {
         let is_configuration = |file: &PathBuf| {
             let name = file_name(file).trim_end_matches(".json");
             name.ends_with(".tf") || (tool == Tool::Opentofu && name.ends_with(".tofu"))
@@ -113,18 +113,18 @@ impl<'a> Project<'a> {
     }
 
     /// The folder that `init` fills, usually `.terraform`.
-    pub fn data_folder(&self) -> PathBuf {
+    pub(crate) fn data_folder(&self) -> PathBuf {
         data_folder(self.machine)
     }
 
     /// Reads the lock file.
-    pub fn lock_file(&self) -> Result<LockFile, HostError> {
+    pub(crate) fn lock_file(&self) -> Result<LockFile, HostError> {
         LockFile::read(&self.machine.working_folder, PROVIDER_NAME)
     }
 
     /// The locked denobridge providers. An entry from the other tool's registry applies only if the configuration
     /// specifies that hostname.
-    pub fn locked_providers(&self) -> Result<Vec<LockedProvider>, HostError> {
+    pub(crate) fn locked_providers(&self) -> Result<Vec<LockedProvider>, HostError> {
         let other = if self.tool == Tool::Opentofu { TERRAFORM_REGISTRY } else { OPENTOFU_REGISTRY };
         let mut providers = self.lock_file()?.providers;
         providers.retain(|locked| locked.address.hostname != other || self.mentions(&locked.address.to_string()));
@@ -136,7 +136,7 @@ impl<'a> Project<'a> {
     }
 
     /// Resolves the locked providers, and those that the root module requires but the lock file does not list yet.
-    pub fn selections(&self) -> Result<Vec<Selection>, HostError> {
+    pub(crate) fn selections(&self) -> Result<Vec<Selection>, HostError> {
         let locked = self.locked_providers()?;
         let go = go_address(self.tool);
         let short = self.mentions(&format!("{}/{}", go.namespace, go.provider_type)).then_some(go);
@@ -153,7 +153,11 @@ impl<'a> Project<'a> {
     }
 
     /// Resolves one provider.
-    pub fn select(&self, address: &ProviderAddress, locked: Option<&LockedProvider>) -> Result<Selection, HostError> {
+    pub(crate) fn select(
+        &self,
+        address: &ProviderAddress,
+        locked: Option<&LockedProvider>,
+    ) -> Result<Selection, HostError> {
         let plugin = locked.map_or_else(|| address.to_string(), |locked| format!("{address} {}", locked.version));
         let (outcome, overridden_by) = if self.is_attached(address) {
             (Outcome::Attaches, Some("TF_REATTACH_PROVIDERS".to_owned()))

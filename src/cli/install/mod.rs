@@ -18,7 +18,7 @@ use crate::identity::VERSION;
 
 /// Arguments of `denobridge install`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     /// The tool to install the plugin for.
     tool: Tool,
     /// Copy the executable instead of linking to it. Always enabled for Terraform and OpenTofu, and on Windows.
@@ -42,7 +42,7 @@ enum InstallError {
 }
 
 /// Installs the plugin and prints the next steps. Exits with 1 on failure.
-pub fn run(arguments: &Arguments) -> ExitCode {
+pub(super) fn run(arguments: &Arguments) -> ExitCode {
     print_outcome(install(arguments, &Machine::current()))
 }
 

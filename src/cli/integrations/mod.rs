@@ -11,7 +11,7 @@ use clap::{Args, Subcommand};
 
 /// Arguments of `denobridge integrations`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     #[command(subcommand)]
     command: Command,
 }
@@ -40,7 +40,7 @@ struct CheckArguments {
 
 /// Runs the command. Fails if the configuration is invalid or a call gets no valid response. A `fail` status is a valid
 /// response.
-pub async fn run(arguments: Arguments) -> ExitCode {
+pub(super) async fn run(arguments: Arguments) -> ExitCode {
     let Command::Check(arguments) = arguments.command;
     match check::run(&arguments).await {
         Ok(true) => ExitCode::SUCCESS,

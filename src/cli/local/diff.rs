@@ -10,7 +10,7 @@ use super::display;
 
 /// One changed attribute.
 #[derive(Debug, PartialEq)]
-pub struct AttributeChange {
+pub(super) struct AttributeChange {
     /// `+`, `-` or `~`.
     pub sign: char,
     /// The attribute path.
@@ -23,7 +23,7 @@ pub struct AttributeChange {
 
 impl AttributeChange {
     /// The added or removed value, or `before -> after`.
-    pub fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         match self.sign {
             '+' => self.after.clone(),
             '-' => self.before.clone(),
@@ -34,7 +34,7 @@ impl AttributeChange {
 
 /// The differences between two values, sorted by name. Null counts as absent. Sensitive values are compared but never
 /// shown.
-pub fn attribute_changes(before: &Value, after: &Value) -> Vec<AttributeChange> {
+pub(super) fn attribute_changes(before: &Value, after: &Value) -> Vec<AttributeChange> {
     let mut found = Vec::new();
     compare(before, after, &mut Path::root(), &mut found);
     found

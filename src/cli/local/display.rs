@@ -11,12 +11,12 @@ const MAX_LINE_WIDTH: usize = 100;
 const MAX_LINES: usize = 40;
 
 /// Formats a value on one line, truncated if necessary.
-pub fn value(value: &Value) -> String {
+pub(crate) fn value(value: &Value) -> String {
     truncate(&full_value(value))
 }
 
 /// Formats a value on one line without truncation.
-pub fn full_value(value: &Value) -> String {
+pub(crate) fn full_value(value: &Value) -> String {
     let mut text = String::new();
     write_value(value, &mut text);
     text
@@ -57,7 +57,7 @@ fn quoted(text: &str) -> String {
 }
 
 /// Truncates long text.
-pub fn truncate(text: &str) -> String {
+pub(crate) fn truncate(text: &str) -> String {
     match text.char_indices().nth(MAX_VALUE_CHARS) {
         None => text.to_owned(),
         Some((end, _)) => {
@@ -68,7 +68,7 @@ pub fn truncate(text: &str) -> String {
 }
 
 /// Pretty-prints JSON, keeping short values on one line. Truncates long output.
-pub fn json(text: &str) -> String {
+pub(crate) fn json(text: &str) -> String {
     let Ok(parsed) = serde_json::from_str::<Json>(text) else { return truncate(text) };
     let mut lines = Vec::new();
     let last = lay_out(&parsed, String::new(), 0, &mut lines);

@@ -6,7 +6,7 @@ use denobridge_framework::host::{Report, Step};
 use super::printer::Printer;
 
 /// Prints and counts the diagnostics of each step.
-pub struct Findings<'p> {
+pub(crate) struct Findings<'p> {
     pub printer: &'p Printer,
     /// The names of the failed steps.
     failures: Vec<String>,
@@ -14,28 +14,28 @@ pub struct Findings<'p> {
 }
 
 impl<'p> Findings<'p> {
-    pub fn new(printer: &'p Printer) -> Self {
+    pub(crate) fn new(printer: &'p Printer) -> Self {
         Self { printer, failures: Vec::new(), warnings: 0 }
     }
 
-    pub fn has_failed(&self) -> bool {
+    pub(crate) fn has_failed(&self) -> bool {
         !self.failures.is_empty()
     }
 
     /// Records a failure that has no diagnostic.
-    pub fn fail(&mut self, step: &str, reason: &str) {
+    pub(crate) fn fail(&mut self, step: &str, reason: &str) {
         self.printer.failure(reason);
         self.failures.push(step.to_owned());
     }
 
     /// Prints and counts a warning.
-    pub fn warn(&mut self, summary: &str, detail: &str) {
+    pub(crate) fn warn(&mut self, summary: &str, detail: &str) {
         self.printer.diagnostic(&Diagnostic::warning(summary, detail));
         self.warnings += 1;
     }
 
     /// Prints the diagnostics of a step and returns whether it succeeded.
-    pub fn succeeded(&mut self, step: &str, report: &Report) -> bool {
+    pub(crate) fn succeeded(&mut self, step: &str, report: &Report) -> bool {
         self.printer.diagnostics(&report.diagnostics);
         self.warnings += report.diagnostics.iter().filter(|message| message.severity == Severity::Warning).count();
         if report.failed() {
@@ -45,12 +45,12 @@ impl<'p> Findings<'p> {
     }
 
     /// The value of a step, if it succeeded.
-    pub fn value<T>(&mut self, step: &str, outcome: Step<T>) -> Option<T> {
+    pub(crate) fn value<T>(&mut self, step: &str, outcome: Step<T>) -> Option<T> {
         self.succeeded(step, &outcome.report).then_some(outcome.value)
     }
 
     /// Prints the summary and returns whether the run succeeded.
-    pub fn print_summary(mut self, good: &str) -> bool {
+    pub(crate) fn print_summary(mut self, good: &str) -> bool {
         self.failures.dedup();
         self.printer.blank();
         let warnings = match self.warnings {

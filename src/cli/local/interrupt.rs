@@ -14,7 +14,7 @@ const DEBOUNCE: Duration = Duration::from_secs(1);
 
 /// The two stages of interrupting a command.
 #[derive(Clone, Default)]
-pub struct Interrupts {
+pub(crate) struct Interrupts {
     /// Cancelled by the first signal: stop and clean up.
     pub stop: CancellationToken,
     /// Cancelled by the second signal: stop cleaning up.
@@ -23,7 +23,7 @@ pub struct Interrupts {
 
 impl Interrupts {
     /// Handles signals until the returned handle is dropped.
-    pub fn listen(&self, printer: &Arc<Printer>) -> AbortOnDropHandle<std::io::Result<()>> {
+    pub(crate) fn listen(&self, printer: &Arc<Printer>) -> AbortOnDropHandle<std::io::Result<()>> {
         let (Self { stop, abort }, printer) = (self.clone(), Arc::clone(printer));
         AbortOnDropHandle::new(tokio::spawn(async move {
             Signals::interrupts_and_termination()?.next().await;

@@ -1,16 +1,16 @@
 //! Runs scripts in the framework's embedded host, without Terraform or Pulumi. Shared by `try` and `check`.
 
 mod diff;
-pub mod display;
-pub mod findings;
-pub mod input;
-pub mod interrupt;
-pub mod names;
-pub mod package;
-pub mod permissions;
-pub mod printer;
+pub(super) mod display;
+pub(super) mod findings;
+pub(super) mod input;
+pub(super) mod interrupt;
+pub(super) mod names;
+pub(super) mod package;
+pub(super) mod permissions;
+pub(super) mod printer;
 mod redactor;
-pub mod style;
+pub(super) mod style;
 
 use std::sync::Arc;
 
@@ -21,13 +21,13 @@ use tokio_util::sync::CancellationToken;
 use printer::Printer;
 
 /// An error that stops a command before it calls a script.
-pub enum Failure {
+pub(super) enum Failure {
     Message(String),
     Diagnostics(Diagnostics),
 }
 
 impl Failure {
-    pub fn print(&self, printer: &Printer) {
+    pub(super) fn print(&self, printer: &Printer) {
         match self {
             Self::Message(message) => printer.failure(message),
             Self::Diagnostics(diagnostics) => printer.diagnostics(diagnostics),
@@ -54,12 +54,12 @@ impl From<Diagnostic> for Failure {
 }
 
 /// A call context that logs to `printer` and is cancelled by `cancel`.
-pub fn call(printer: &Arc<Printer>, cancel: &CancellationToken) -> Call {
+pub(super) fn call(printer: &Arc<Printer>, cancel: &CancellationToken) -> Call {
     Call::new().with_log(Arc::clone(printer) as _).with_cancellation(cancel.clone())
 }
 
 /// Starts a host that reports every request to `printer`. The provider is not configured yet.
-pub async fn start(
+pub(super) async fn start(
     provider: Arc<dyn Provider>,
     printer: &Arc<Printer>,
     cancel: &CancellationToken,
@@ -70,7 +70,7 @@ pub async fn start(
 }
 
 /// Configures the provider and prints its warnings.
-pub async fn configure(host: &Host, config: &serde_json::Value, printer: &Printer) -> Result<(), Failure> {
+pub(super) async fn configure(host: &Host, config: &serde_json::Value, printer: &Printer) -> Result<(), Failure> {
     let report = host.configure(&input::value(config)?).await.report;
     if report.failed() {
         return Err(report.diagnostics.into());

@@ -16,14 +16,14 @@ fn script_name(attribute: &Attribute) -> Option<&Arc<str>> {
 }
 
 /// The name of the top-level attribute that a script calls `name`. `id` is the object's ID.
-pub fn attribute_name<'b>(block: &'b Block, name: &str) -> Option<&'b str> {
+pub(crate) fn attribute_name<'b>(block: &'b Block, name: &str) -> Option<&'b str> {
     let named = |is_match: &dyn Fn(&Attribute) -> bool| block.attributes.iter().find(|attribute| is_match(attribute));
     let found = named(&|it| *it.name == *name).or_else(|| named(&|it| script_name(it).is_some_and(|it| **it == *name)));
     found.map(|attribute| &*attribute.name)
 }
 
 /// The configuration for `props`. Write-only props may be inline or grouped under `writeOnly`.
-pub fn configuration(block: &Block, props: &Json) -> Json {
+pub(crate) fn configuration(block: &Block, props: &Json) -> Json {
     let has_write_only = block.attributes.iter().any(|attribute| attribute.write_only);
     let is_grouped = has_write_only && props[WRITE_ONLY].is_object();
     let mut flat: serde_json::Map<_, _> = fields(props).collect();
@@ -34,7 +34,7 @@ pub fn configuration(block: &Block, props: &Json) -> Json {
 }
 
 /// Renames the fields of an object at any depth. Unknown fields are kept, so that validation reports them.
-pub fn to_attributes(attributes: &[Attribute], object: &Json) -> Json {
+pub(crate) fn to_attributes(attributes: &[Attribute], object: &Json) -> Json {
     if !object.is_object() {
         return object.clone();
     }
@@ -62,7 +62,7 @@ fn rename_nested(attribute: &Attribute, value: Json) -> Json {
 
 /// Renames the fields of a function argument. Parameter types carry no script names, but only use names that
 /// convert to snake case and back.
-pub fn to_argument(ty: &Type, value: &Json) -> Json {
+pub(crate) fn to_argument(ty: &Type, value: &Json) -> Json {
     match (ty, value) {
         (Type::List(element), Json::Array(items)) => items.iter().map(|item| to_argument(element, item)).collect(),
         (Type::Map(element), Json::Object(_)) => {
@@ -84,7 +84,7 @@ pub fn to_argument(ty: &Type, value: &Json) -> Json {
 }
 
 /// An attribute path as the script spells it.
-pub fn script_path(block: &Block, path: &Path) -> Path {
+pub(crate) fn script_path(block: &Block, path: &Path) -> Path {
     let mut attributes = block.attributes.as_slice();
     let rename = |step: &PathStep| {
         let PathStep::Attribute(name) = step else { return step.clone() };
@@ -99,7 +99,7 @@ pub fn script_path(block: &Block, path: &Path) -> Path {
 }
 
 /// The attributes of `object` that the script declares and `wanted` accepts.
-pub fn declared_attributes(block: &Block, object: &Value, wanted: impl Fn(&Attribute) -> bool) -> Value {
+pub(crate) fn declared_attributes(block: &Block, object: &Value, wanted: impl Fn(&Attribute) -> bool) -> Value {
     let attributes = block.attributes.iter().filter(|attribute| script_name(attribute).is_some() && wanted(attribute));
     Value::object(
         attributes

@@ -16,13 +16,13 @@ use crate::script_package::folder::{self, MANIFEST};
 use crate::script_package::{self, Collector, CollectorOptions, ScriptPackage};
 
 /// The nearest directory above `script` that has a manifest.
-pub fn package_root(script: &Path) -> Option<PathBuf> {
+pub(crate) fn package_root(script: &Path) -> Option<PathBuf> {
     let directory = folder::root(script).canonicalize().ok()?;
     directory.ancestors().find(|directory| directory.join(MANIFEST).is_file()).map(Path::to_owned)
 }
 
 /// Provider settings from the command line.
-pub struct Settings {
+pub(crate) struct Settings {
     /// `--config`, or null.
     pub config: Json,
     /// `--sensitive-config`, or null.
@@ -32,7 +32,11 @@ pub struct Settings {
 }
 
 impl Settings {
-    pub fn parse(config: Option<&str>, sensitive_config: Option<&str>, deno: Option<&str>) -> Result<Self, String> {
+    pub(crate) fn parse(
+        config: Option<&str>,
+        sensitive_config: Option<&str>,
+        deno: Option<&str>,
+    ) -> Result<Self, String> {
         let parse = |flag, text: Option<&str>| text.map_or(Ok(Json::Null), |text| input::json(flag, text));
         Ok(Self {
             config: parse("--config", config)?,
@@ -42,7 +46,7 @@ impl Settings {
     }
 
     /// Both configuration flags as one object. The package's schema decides which fields are sensitive.
-    pub fn merged(&self) -> Result<Json, String> {
+    pub(crate) fn merged(&self) -> Result<Json, String> {
         if [&self.config, &self.sensitive_config].iter().any(|json| !json.is_null() && !json.is_object()) {
             return Err("--config and --sensitive-config must be JSON objects".to_owned());
         }
@@ -54,7 +58,7 @@ impl Settings {
     }
 
     /// A schema collector that bypasses the cache.
-    pub fn collector(&self) -> Result<Collector, String> {
+    pub(crate) fn collector(&self) -> Result<Collector, String> {
         let mut options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
         options.cache = None;
         if let Some(deno) = self.deno.as_deref() {
@@ -65,7 +69,7 @@ impl Settings {
     }
 
     /// The provider that Terraform and Pulumi would run for `package`.
-    pub fn provider(
+    pub(crate) fn provider(
         &self,
         package: &ScriptPackage,
         runtime: &Runtime,
@@ -77,7 +81,7 @@ impl Settings {
     }
 
     /// Configures the provider of a package. `permissions` is the provider attribute of that name.
-    pub async fn configure(&self, host: &Host, permissions: Json, printer: &Printer) -> Result<(), Failure> {
+    pub(crate) async fn configure(&self, host: &Host, permissions: Json, printer: &Printer) -> Result<(), Failure> {
         printer.redactor().watch(&input::value(&self.sensitive_config)?);
         let mut config = names::to_attributes(&host.schema().provider.block.attributes, &self.merged()?);
         config["permissions"] = permissions;
@@ -96,7 +100,7 @@ impl Settings {
 
 /// Builds the hint for a denied Deno permission, such as `net=example.com`.
 #[derive(Clone, Copy)]
-pub struct PermissionHint(pub fn(&str) -> String);
+pub(crate) struct PermissionHint(pub fn(&str) -> String);
 
 impl HintProvider for PermissionHint {
     fn hint(&self, error: &ScriptError) -> Option<String> {

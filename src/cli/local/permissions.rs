@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The permission flags. Serializes to the `permissions` attribute.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct PermissionFlags {
+pub(crate) struct PermissionFlags {
     pub all: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub allow: Vec<String>,
@@ -14,11 +14,11 @@ pub struct PermissionFlags {
 }
 
 impl PermissionFlags {
-    pub fn parse(all: bool, allow: &[String], deny: &[String]) -> Result<Self, String> {
+    pub(crate) fn parse(all: bool, allow: &[String], deny: &[String]) -> Result<Self, String> {
         Ok(Self { all, allow: parse("--allow", allow)?, deny: parse("--deny", deny)? })
     }
 
-    pub fn grants_nothing(&self) -> bool {
+    pub(crate) fn grants_nothing(&self) -> bool {
         !self.all && self.allow.is_empty()
     }
 }

@@ -17,7 +17,7 @@ use super::{diff, display};
 
 /// How much a [`Printer`] shows. Each level includes the previous one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Verbosity {
+pub(crate) enum Verbosity {
     /// Results and diagnostics.
     Results,
     /// Script requests, responses and logs.
@@ -27,7 +27,7 @@ pub enum Verbosity {
 }
 
 /// Writes all output to a single stream, which preserves its order.
-pub struct Printer {
+pub(crate) struct Printer {
     out: Mutex<Box<dyn Write + Send>>,
     style: Style,
     verbosity: Verbosity,
@@ -37,26 +37,26 @@ pub struct Printer {
 }
 
 impl Printer {
-    pub fn new(out: Box<dyn Write + Send>, style: Style, verbosity: Verbosity) -> Self {
+    pub(crate) fn new(out: Box<dyn Write + Send>, style: Style, verbosity: Verbosity) -> Self {
         Self { out: Mutex::new(out), style, verbosity, redactor: Mutex::default(), record: None }
     }
 
-    pub fn redactor(&self) -> MutexGuard<'_, Redactor> {
+    pub(crate) fn redactor(&self) -> MutexGuard<'_, Redactor> {
         self.redactor.lock()
     }
 
     /// Redacts the secrets seen so far.
-    pub fn redacted(&self, text: &str) -> String {
+    pub(crate) fn redacted(&self, text: &str) -> String {
         self.redactor().redact_text(text)
     }
 
     /// Formats a value, also redacting secrets that were copied into its unmarked parts.
-    pub fn value(&self, value: &Value) -> String {
+    pub(crate) fn value(&self, value: &Value) -> String {
         display::truncate(&self.redacted(&display::full_value(value)))
     }
 
     /// Also writes requests and responses to `record`, in the format of `TF_LOG=JSON`.
-    pub fn with_recording(self, record: Box<dyn Write + Send>) -> Self {
+    pub(crate) fn with_recording(self, record: Box<dyn Write + Send>) -> Self {
         Self { record: Some(Mutex::new(record)), ..self }
     }
 
@@ -84,33 +84,33 @@ impl Printer {
     }
 
     /// Prints the heading of a step.
-    pub fn heading(&self, title: &str) {
+    pub(crate) fn heading(&self, title: &str) {
         self.line("");
         self.line(&self.style.bold(&format!("── {title}")));
     }
 
-    pub fn text(&self, text: &str) {
+    pub(crate) fn text(&self, text: &str) {
         self.line(text);
     }
 
-    pub fn note(&self, text: &str) {
+    pub(crate) fn note(&self, text: &str) {
         self.line(&format!("  {text}"));
     }
 
-    pub fn success(&self, text: &str) {
+    pub(crate) fn success(&self, text: &str) {
         self.line(&self.style.green(&format!("✓ {text}")));
     }
 
-    pub fn failure(&self, text: &str) {
+    pub(crate) fn failure(&self, text: &str) {
         self.line(&self.style.red(&format!("✗ {text}")));
     }
 
-    pub fn blank(&self) {
+    pub(crate) fn blank(&self) {
         self.line("");
     }
 
     /// Prints the planned action on one machine-readable line, then each change.
-    pub fn plan(&self, resource: &ResourceHost<'_>, plan: &Plan) {
+    pub(crate) fn plan(&self, resource: &ResourceHost<'_>, plan: &Plan) {
         self.line(&format!("plan: {}", plan.action));
         let null = Value::null(resource.schema().implied_type());
         let before = plan.before.as_ref().map_or(null, |before| resource.marked(&before.value));
@@ -121,7 +121,7 @@ impl Printer {
     }
 
     /// Prints the differences between two marked values.
-    pub fn changes(&self, before: &Value, after: &Value, replacing: &[denobridge_core::cty::Path]) {
+    pub(crate) fn changes(&self, before: &Value, after: &Value, replacing: &[denobridge_core::cty::Path]) {
         for part in diff::attribute_changes(before, after) {
             let forces = replacing.iter().any(|path| part.path.steps().starts_with(path.steps()));
             let comment = if forces { "  # forces replacement" } else { "" };
@@ -135,19 +135,19 @@ impl Printer {
     }
 
     /// Prints the values that were unknown in the plan.
-    pub fn resolved_unknowns(&self, planned: &Value, actual: &Value) {
+    pub(crate) fn resolved_unknowns(&self, planned: &Value, actual: &Value) {
         for part in diff::attribute_changes(planned, actual).iter().filter(|part| part.sign != '-') {
             self.line(&format!("    {} = {}", part.path, part.after));
         }
     }
 
-    pub fn diagnostics(&self, diagnostics: &Diagnostics) {
+    pub(crate) fn diagnostics(&self, diagnostics: &Diagnostics) {
         for diagnostic in diagnostics {
             self.diagnostic(diagnostic);
         }
     }
 
-    pub fn diagnostic(&self, diagnostic: &Diagnostic) {
+    pub(crate) fn diagnostic(&self, diagnostic: &Diagnostic) {
         let (label, paint): (_, fn(Style, &str) -> String) = match diagnostic.severity {
             Severity::Error => ("error", Style::red),
             Severity::Warning => ("warning", Style::yellow),

@@ -6,27 +6,27 @@ use serde_json::Value as Json;
 
 /// Inactive until [`Redactor::watch`] is called: the generic provider redacts its own output.
 #[derive(Default)]
-pub struct Redactor {
+pub(crate) struct Redactor {
     is_active: bool,
     secrets: Secrets,
 }
 
 impl Redactor {
     /// Starts redacting marked values and all of `sensitive_config`.
-    pub fn watch(&mut self, sensitive_config: &Value) {
+    pub(crate) fn watch(&mut self, sensitive_config: &Value) {
         self.is_active = true;
         self.secrets.add_all(sensitive_config);
     }
 
     /// Records the marked parts of a value.
-    pub fn record_secrets(&mut self, value: &Value) {
+    pub(crate) fn record_secrets(&mut self, value: &Value) {
         if self.is_active {
             self.secrets.add_marked(value);
         }
     }
 
     /// Redacts text. A JSON object stays valid JSON.
-    pub fn redact(&self, text: &str) -> String {
+    pub(crate) fn redact(&self, text: &str) -> String {
         match serde_json::from_str(text) {
             Ok(json @ Json::Object(_)) if !self.secrets.is_empty() => self.secrets.mask_json(json).to_string(),
             _ => self.redact_text(text),
@@ -34,7 +34,7 @@ impl Redactor {
     }
 
     /// Redacts text without reformatting it.
-    pub fn redact_text(&self, text: &str) -> String {
+    pub(crate) fn redact_text(&self, text: &str) -> String {
         self.secrets.mask(text).into_owned()
     }
 }

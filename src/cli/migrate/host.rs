@@ -27,7 +27,7 @@ pub(super) struct Plugins {
 }
 
 impl Plugins {
-    pub async fn shutdown(self) {
+    pub(super) async fn shutdown(self) {
         for bridge in self.bridges.into_inner() {
             bridge.shutdown().await;
         }

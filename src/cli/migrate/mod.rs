@@ -17,7 +17,7 @@ use super::print_outcome;
 
 /// Arguments of `denobridge migrate`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     #[command(subcommand)]
     direction: Direction,
 }
@@ -98,7 +98,7 @@ fn package_arguments(text: &str) -> Result<(String, Vec<String>), &'static str> 
 }
 
 /// Prints what would move, and moves it if `--write` is given.
-pub async fn run(Arguments { direction }: Arguments) -> ExitCode {
+pub(super) async fn run(Arguments { direction }: Arguments) -> ExitCode {
     let plugins = Plugins::default();
     let outcome = match Signals::interrupts_and_termination() {
         // Dropping the migration stops its commands and removes its temporary files.

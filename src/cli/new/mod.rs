@@ -21,7 +21,7 @@ use crate::script_package::folder::FolderError;
 
 /// Arguments of `denobridge new`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     #[command(subcommand)]
     kind: Kind,
     /// The folder to write to.
@@ -84,7 +84,7 @@ enum NewError {
 }
 
 /// Writes the files and prints the next steps.
-pub fn run(arguments: &Arguments) -> ExitCode {
+pub(super) fn run(arguments: &Arguments) -> ExitCode {
     print_outcome(create(arguments))
 }
 

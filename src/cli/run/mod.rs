@@ -28,7 +28,7 @@ use child::{Signals, Termination};
 use guard::{Guard, Rules, Tool};
 use pipe::Pipe;
 use search::SearchError;
-pub use shim::Shim;
+pub(super) use shim::Shim;
 
 /// The exit code for a setup error, as in `env` and `timeout`. It is distinct from a plan's exit codes.
 pub(super) const EXIT_SETUP_FAILED: u8 = 125;
@@ -44,7 +44,7 @@ const EXIT_HAS_CHANGES: u8 = 2;
 
 /// Arguments of `denobridge run`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     /// The integration configuration file. Defaults to DENOBRIDGE_INTEGRATIONS or the nearest discovered file.
     #[arg(long, value_name = "FILE")]
     integrations: Option<PathBuf>,
@@ -80,12 +80,12 @@ enum RunError {
 
 /// Runs the command and returns its exit code. Returns 128 plus the signal number if it was killed, 1 if it succeeded but a
 /// hard integration rejected the result, and 125 if it was not started.
-pub async fn run(arguments: Arguments) -> ExitCode {
+pub(super) async fn run(arguments: Arguments) -> ExitCode {
     exit_code(run_command(arguments).await)
 }
 
 /// Runs a command that a script has started through a shim.
-pub async fn run_shim(shim: Shim, arguments: Vec<OsString>) -> ExitCode {
+pub(super) async fn run_shim(shim: Shim, arguments: Vec<OsString>) -> ExitCode {
     exit_code(shim.run(&arguments).await.map(Termination::code))
 }
 

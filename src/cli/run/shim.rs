@@ -78,7 +78,7 @@ pub(super) fn variable(name: &str) -> Option<String> {
 }
 
 /// A call of a shim.
-pub struct Shim {
+pub(crate) struct Shim {
     folder: PathBuf,
     name: OsString,
 }
@@ -86,7 +86,7 @@ pub struct Shim {
 impl Shim {
     /// Returns the shim if this process was started as one.
     #[must_use]
-    pub fn detect(program: &Path) -> Option<Self> {
+    pub(crate) fn detect(program: &Path) -> Option<Self> {
         let name = program.file_stem().filter(|name| PROGRAMS.iter().any(|known| name == known))?;
         let mut folders = program.parent().map(Path::to_owned).into_iter().chain(path());
         Some(Self { folder: folders.find(|folder| folder.ends_with(FOLDER))?, name: name.to_owned() })

@@ -23,7 +23,7 @@ use super::print_outcome;
 
 /// Arguments of `denobridge switch`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     /// The tool that runs the project in the current folder.
     tool: Tool,
     /// Restore the plugin that denobridge replaced.
@@ -62,7 +62,7 @@ enum SwitchError {
 }
 
 /// Switches the project and prints the executables that it now runs. Exits with 1 on failure.
-pub fn run(arguments: &Arguments) -> ExitCode {
+pub(super) fn run(arguments: &Arguments) -> ExitCode {
     print_outcome(switch(arguments, &Machine::current()))
 }
 

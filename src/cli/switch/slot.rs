@@ -20,7 +20,7 @@ pub(super) struct Slot {
 
 impl Slot {
     /// Installs `program` under the file name `name`.
-    pub fn install(&self, program: &Path, name: &str, copy: bool) -> Result<(), HostError> {
+    pub(super) fn install(&self, program: &Path, name: &str, copy: bool) -> Result<(), HostError> {
         let staged = self.scratch("new");
         remove(&staged)?;
         place(program, &staged.join(name), copy).map_err(write_error(&staged))?;
@@ -38,7 +38,7 @@ impl Slot {
     }
 
     /// Removes denobridge and puts the original back.
-    pub fn restore(&self) -> Result<(), HostError> {
+    pub(super) fn restore(&self) -> Result<(), HostError> {
         if self.occupant == Some(Build::ThirdParty) {
             self.discard(&self.backup)?;
         } else {
@@ -50,7 +50,7 @@ impl Slot {
         remove(&self.scratch("new"))
     }
 
-    pub fn has_backup(&self) -> bool {
+    pub(super) fn has_backup(&self) -> bool {
         exists(&self.backup)
     }
 

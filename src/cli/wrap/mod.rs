@@ -22,7 +22,7 @@ const FOLDER: &str = ".denobridge/providers";
 
 /// Arguments of `denobridge wrap`.
 #[derive(Debug, Args)]
-pub struct Arguments {
+pub(super) struct Arguments {
     /// The provider's address, such as hashicorp/random, or the path to its executable.
     provider: String,
     /// A Terraform version constraint; the newest match is used. For a local executable, its exact version.
@@ -73,7 +73,7 @@ impl From<InstallError> for WrapError {
 }
 
 /// Wraps the provider and prints the next steps. Exits with 1 on failure.
-pub async fn run(arguments: &Arguments) -> ExitCode {
+pub(super) async fn run(arguments: &Arguments) -> ExitCode {
     print_outcome(wrap(arguments, &Environment::of_process()).await)
 }
 

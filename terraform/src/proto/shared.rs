@@ -4,7 +4,7 @@
 
 /// Pairs of equivalent `tfplugin5` and `tfplugin6` messages, including their nested messages. [`ONLY_IN_6`] lists the
 /// fields that protocol 5 lacks.
-pub const SHARED_MESSAGES: &[(&str, &str)] = &[
+pub(crate) const SHARED_MESSAGES: &[(&str, &str)] = &[
     ("ApplyResourceChange", "ApplyResourceChange"),
     ("AttributePath", "AttributePath"),
     ("CallFunction", "CallFunction"),
@@ -57,7 +57,7 @@ pub const SHARED_MESSAGES: &[(&str, &str)] = &[
 /// fields.
 // Only the protocol tests read it.
 #[allow(dead_code)]
-pub const ONLY_IN_6: &[&str] = &[
+pub(crate) const ONLY_IN_6: &[&str] = &[
     "ClientCapabilities.computed_blocks_allowed",
     "ClientCapabilities.store_planned_private",
     "PlanResourceChange.Request.planned_private",

@@ -41,7 +41,7 @@ pub(super) struct CallTarget<'a> {
 }
 
 impl CallTarget<'_> {
-    pub fn component(&self) -> &Component {
+    pub(super) fn component(&self) -> &Component {
         &self.types.component
     }
 }

@@ -21,14 +21,14 @@ pub(super) enum Shape<'a> {
 }
 
 impl Shape<'_> {
-    pub fn ty(&self) -> Type {
+    pub(super) fn ty(&self) -> Type {
         match self {
             Self::Component(schema) => schema.implied_type(),
             Self::Plain(ty) => ty.clone(),
         }
     }
 
-    pub fn block(&self) -> Option<&Block> {
+    pub(super) fn block(&self) -> Option<&Block> {
         match self {
             Self::Component(schema) => Some(&schema.block),
             Self::Plain(_) => None,
@@ -36,14 +36,14 @@ impl Shape<'_> {
     }
 
     /// Marks the parts of a value that the schema declares sensitive.
-    pub fn apply_marks(&self, value: Value) -> Value {
+    pub(super) fn apply_marks(&self, value: Value) -> Value {
         self.block().map_or_else(|| value.clone(), |block| mark_sensitive(block, &value))
     }
 }
 
 impl<'a> MessageContext<'a> {
     /// The shape of a field's value. `index` selects an element of a repeated field.
-    pub fn shape(&self, field: &str, index: usize) -> Option<Shape<'a>> {
+    pub(super) fn shape(&self, field: &str, index: usize) -> Option<Shape<'a>> {
         let plain = |ty: &Type| Some(Shape::Plain(ty.clone()));
         match field {
             "provider_meta" => self.schema.provider_meta.as_ref().map(Shape::Component),

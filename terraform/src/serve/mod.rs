@@ -76,7 +76,7 @@ pub type Statuses = Arc<dyn Fn(&str) -> Option<WireStatus> + Send + Sync>;
 
 /// A hook that runs before the response to `Shutdown`. Terraform was observed to wait indefinitely for that response,
 /// so the hook times out after [`FAREWELL_LIMIT`].
-pub type ShutdownHook = Arc<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>;
+pub(crate) type ShutdownHook = Arc<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>;
 
 /// The timeout of the shutdown hook.
 pub const FAREWELL_LIMIT: Duration = Duration::from_secs(10);

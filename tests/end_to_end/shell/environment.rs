@@ -62,7 +62,7 @@ static PYTHON: LazyLock<Option<PathBuf>> = LazyLock::new(|| {
 });
 
 /// Replaces the environment of `command`, and creates its home directory in `sandbox`.
-pub fn isolate(command: &mut Command, sandbox: &Path, programs: &[&Path]) -> Result<()> {
+pub(super) fn isolate(command: &mut Command, sandbox: &Path, programs: &[&Path]) -> Result<()> {
     let home = sandbox.join(".home");
     let bin = python_environment(&home.join("python"))?;
 

@@ -9,7 +9,7 @@ use std::process::Command;
 use std::{fs, iter};
 
 /// Kills the processes of the case in `sandbox` and returns their command lines.
-pub fn kill_all(sandbox: &Path) -> Vec<String> {
+pub(super) fn kill_all(sandbox: &Path) -> Vec<String> {
     let marker = format!("SANDBOX={}", sandbox.display());
     let mut stopped = BTreeMap::new();
     // Stop them all first, so that none can start another process or lose its ancestors.

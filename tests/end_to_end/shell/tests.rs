@@ -9,7 +9,7 @@ use libtest_mimic::Trial;
 
 use crate::shell::{self, Output};
 
-pub fn trials() -> Vec<Trial> {
+pub(crate) fn trials() -> Vec<Trial> {
     let trial = |name: &str, test: fn() -> Result<()>| {
         Trial::test(format!("harness/{name}"), move || test().map_err(|error| format!("{error:#}").into()))
     };

@@ -11,13 +11,13 @@ use super::lifecycle::{Change, DesiredFile, Host};
 use crate::process;
 
 /// A state file of `denobridge try`.
-pub struct Embedded<'stage> {
+pub(super) struct Embedded<'stage> {
     stage: HostSetup<'stage>,
 }
 
 impl<'stage> Embedded<'stage> {
     /// Starts with an empty directory.
-    pub fn prepare(stage: HostSetup<'stage>) -> Self {
+    pub(super) fn prepare(stage: HostSetup<'stage>) -> Self {
         Self { stage }
     }
 

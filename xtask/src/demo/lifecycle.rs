@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 
 /// The action that a host plans.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Change {
+pub(super) enum Change {
     /// No change.
     None,
     /// Create the resource.
@@ -21,7 +21,7 @@ pub enum Change {
 
 /// The desired state of the file.
 #[derive(Clone)]
-pub struct DesiredFile {
+pub(super) struct DesiredFile {
     /// The path. Changing it replaces the file.
     pub path: PathBuf,
     /// Its whole content.
@@ -32,13 +32,13 @@ pub struct DesiredFile {
 
 impl DesiredFile {
     /// Converts to the script's `props`.
-    pub fn props(&self) -> Value {
+    pub(super) fn props(&self) -> Value {
         json!({ "path": self.path, "content": self.content, "mode": self.mode })
     }
 }
 
 /// One of the programs that can manage a script.
-pub trait Host {
+pub(super) trait Host {
     /// The folder in which the managed files go.
     fn folder(&self) -> &Path;
     /// Refreshes the state and plans.
@@ -54,13 +54,13 @@ pub trait Host {
 }
 
 /// The command and its subcommands, without options or arguments.
-pub fn subcommand(arguments: &[&str]) -> String {
+pub(super) fn subcommand(arguments: &[&str]) -> String {
     let is_word = |argument: &&&str| argument.chars().all(|c| c.is_ascii_lowercase());
     arguments.iter().take_while(is_word).copied().collect::<Vec<_>>().join(" ")
 }
 
 /// Runs the lifecycle.
-pub fn run_lifecycle(host: &mut dyn Host) -> Result<()> {
+pub(super) fn run_lifecycle(host: &mut dyn Host) -> Result<()> {
     let first = host.folder().join("first.txt");
     let mut wanted = DesiredFile { path: first.clone(), content: "hello\n".to_owned(), mode: "0644".to_owned() };
 

@@ -16,14 +16,14 @@ const TOKEN: &str = "denobridge:index:Script";
 const URN: &str = "urn:pulumi:demo::denobridge-demo::denobridge:index:Script::note";
 
 /// A Pulumi project of one resource.
-pub struct Pulumi<'stage> {
+pub(super) struct Pulumi<'stage> {
     stage: HostSetup<'stage>,
     pulumi: PathBuf,
 }
 
 impl<'stage> Pulumi<'stage> {
     /// Installs the plugin and creates a stack.
-    pub fn prepare(stage: HostSetup<'stage>, pulumi: &Path) -> Result<Self> {
+    pub(super) fn prepare(stage: HostSetup<'stage>, pulumi: &Path) -> Result<Self> {
         install_binary(&stage.binary, &stage.path("plugin"), "pulumi-resource-denobridge")?;
         for folder in ["state", "home"] {
             std::fs::create_dir(stage.path(folder)).with_context(|| format!("failed to create the folder {folder}"))?;

@@ -15,14 +15,14 @@ use crate::terraform::{cli_configuration, isolate, quote};
 const RESOURCE: &str = "denobridge_resource.note";
 
 /// A Terraform working directory.
-pub struct Terraform<'stage> {
+pub(super) struct Terraform<'stage> {
     stage: HostSetup<'stage>,
     terraform: PathBuf,
 }
 
 impl<'stage> Terraform<'stage> {
     /// Installs the provider and writes a CLI configuration that uses it.
-    pub fn prepare(stage: HostSetup<'stage>, terraform: &Path) -> Result<Self> {
+    pub(super) fn prepare(stage: HostSetup<'stage>, terraform: &Path) -> Result<Self> {
         let provider_folder = stage.path("provider");
         install_binary(&stage.binary, &provider_folder, "terraform-provider-denobridge")?;
         stage

@@ -22,7 +22,7 @@ const SYSTEM_LIBRARIES: [(&str, &str); 2] = [
 ];
 
 /// Returns a document with each distinct licence text and the components that it covers.
-pub fn third_party_licences(project: &Project) -> Result<String> {
+pub(super) fn third_party_licences(project: &Project) -> Result<String> {
     let mut components_by_text = BTreeMap::<String, Vec<String>>::new();
     let packages = dependencies::packages(project, &["--package", "denobridge", "--edges", "normal,no-proc-macro"])?;
     for package in packages.iter().filter(|package| !package["source"].is_null()) {

@@ -1,9 +1,9 @@
 //! Compiling or type-checking SDKs.
 
-pub mod golang;
+pub(super) mod golang;
 mod java;
-pub mod python;
-pub mod typescript;
+pub(super) mod python;
+pub(super) mod typescript;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -15,7 +15,7 @@ use super::{Language, Workspace};
 
 /// The result for one SDK.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub(super) enum Outcome {
     /// It compiles.
     Compiles,
     /// It was generated, and no further check is available.
@@ -27,7 +27,7 @@ pub enum Outcome {
 }
 
 /// The results for one package.
-pub struct PackageResults<'a> {
+pub(super) struct PackageResults<'a> {
     pub package: &'a Package,
     pub outcomes: BTreeMap<Language, Outcome>,
 }
@@ -36,7 +36,7 @@ pub struct PackageResults<'a> {
 type Errors = BTreeMap<String, Vec<String>>;
 
 /// Checks every generated SDK.
-pub fn check<'a>(workshop: &Workspace<'_>, packages: &'a [Package]) -> Result<Vec<PackageResults<'a>>> {
+pub(super) fn check<'a>(workshop: &Workspace<'_>, packages: &'a [Package]) -> Result<Vec<PackageResults<'a>>> {
     let mut found: BTreeMap<Language, Errors> = BTreeMap::new();
     let made = |language| packages.iter().filter(move |package| package.has_sdk(language));
     found.insert(Language::Nodejs, typescript::check(workshop, made(Language::Nodejs))?);

@@ -33,7 +33,7 @@ const ZONE: &str = r#"{"serial":1,"records":[{"name":"www","type":"A","value":"1
 type DiskSnapshot = BTreeMap<String, Vec<String>>;
 
 /// Runs Terraform and YAML, and compares their files with those of the other programs.
-pub fn compare(workshop: &Workspace<'_>) -> Result<()> {
+pub(super) fn compare(workshop: &Workspace<'_>) -> Result<()> {
     let kept = |language: Language| workshop.path("run").join(format!("{SCRIPTS}-{}/kept", language.name()));
     println!("running {SCRIPTS} in terraform …");
     let terraform = terraform(workshop)?;

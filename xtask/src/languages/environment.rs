@@ -9,28 +9,28 @@ use crate::process;
 use crate::tools::{Paths, Tool};
 
 /// The installed packages.
-pub struct Environment {
+pub(super) struct Environment {
     folder: PathBuf,
 }
 
 impl Environment {
-    pub fn new(tools: &Paths) -> Result<Self> {
+    pub(super) fn new(tools: &Paths) -> Result<Self> {
         Ok(Self { folder: tools.get(Tool::LanguagePackages)?.to_owned() })
     }
 
     /// The directory that contains `node_modules`.
-    pub fn folder(&self) -> &Path {
+    pub(super) fn folder(&self) -> &Path {
         &self.folder
     }
 
     /// The interpreter of the virtual environment.
-    pub fn python(&self) -> PathBuf {
+    pub(super) fn python(&self) -> PathBuf {
         let program = if cfg!(windows) { "Scripts/python.exe" } else { "bin/python" };
         self.folder.join("venv").join(program)
     }
 
     /// A command that runs an npm executable with Node.
-    pub fn node(&self, script: &str) -> Result<Command> {
+    pub(super) fn node(&self, script: &str) -> Result<Command> {
         let node = process::find_on_path("node").context("node is not on PATH: install Node.js 20 or newer")?;
         let mut command = Command::new(node);
         command.arg(self.folder.join("node_modules").join(script));

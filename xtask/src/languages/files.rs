@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 /// Copies a directory recursively.
-pub fn copy(from: &Path, to: &Path) -> Result<()> {
+pub(super) fn copy(from: &Path, to: &Path) -> Result<()> {
     std::fs::create_dir_all(to).with_context(|| format!("failed to create {}", to.display()))?;
     for path in sorted_entries(from)? {
         let target = to.join(path.file_name().unwrap_or_default());
@@ -19,7 +19,7 @@ pub fn copy(from: &Path, to: &Path) -> Result<()> {
 }
 
 /// The entries of a directory, sorted by name.
-pub fn sorted_entries(folder: &Path) -> Result<Vec<PathBuf>> {
+pub(super) fn sorted_entries(folder: &Path) -> Result<Vec<PathBuf>> {
     let entries = std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))?;
     let mut paths: Vec<PathBuf> = entries.map(|entry| Ok(entry?.path())).collect::<Result<_>>()?;
     paths.sort();

@@ -10,7 +10,7 @@ use super::packages::{Package, SCRIPTS};
 use super::{Language, Workspace, files};
 
 /// The name of its SDKs.
-pub const NAME: &str = "infra-newer";
+pub(super) const NAME: &str = "infra-newer";
 
 const VERSION: &str = "2.0.0";
 
@@ -21,7 +21,7 @@ const ADDED_RESOURCE: &str = "tests/languages/newer";
 const MODULES: [&str; 2] = ["pulumi_infra", "pulumi_infra_newer"];
 
 /// Generates its SDKs.
-pub fn generate(workshop: &Workspace<'_>) -> Result<Package> {
+pub(super) fn generate(workshop: &Workspace<'_>) -> Result<Package> {
     println!("generating {SCRIPTS} {VERSION} …");
     let folder = workshop.path("examples/newer");
     files::copy(&workshop.path("examples").join(SCRIPTS), &folder)?;

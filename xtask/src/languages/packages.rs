@@ -17,7 +17,7 @@ const GENERIC: &str = "denobridge";
 const LARGE_PACKAGES: [&str; 1] = ["aws"];
 
 /// The example script package.
-pub const SCRIPTS: &str = "infra";
+pub(super) const SCRIPTS: &str = "infra";
 
 /// Where a package comes from.
 struct Source {
@@ -28,7 +28,7 @@ struct Source {
 }
 
 /// A package and its SDKs, which are in the folders `sdks/NAME/LANGUAGE`.
-pub struct Package {
+pub(super) struct Package {
     pub name: String,
     source: Source,
     /// A summary of its contents.
@@ -40,7 +40,7 @@ pub struct Package {
 }
 
 /// Generates the SDKs of all packages.
-pub fn generate(workshop: &Workspace<'_>, options: &Options) -> Result<Vec<Package>> {
+pub(super) fn generate(workshop: &Workspace<'_>, options: &Options) -> Result<Vec<Package>> {
     write_schemas(workshop)?;
     copy_scripts(workshop)?;
     let mut packages = Vec::new();
@@ -107,22 +107,22 @@ impl Package {
     }
 
     /// A script package with no SDKs or component counts yet.
-    pub fn from_scripts(workshop: &Workspace<'_>, name: &str, folder: &Path) -> Self {
+    pub(super) fn from_scripts(workshop: &Workspace<'_>, name: &str, folder: &Path) -> Self {
         Self::new(name.to_owned(), Source::from_scripts(workshop, folder))
     }
 
     /// The SDK directory for a language.
-    pub fn sdk(&self, workshop: &Workspace<'_>, language: Language) -> PathBuf {
+    pub(super) fn sdk(&self, workshop: &Workspace<'_>, language: Language) -> PathBuf {
         workshop.path("sdks").join(&self.name).join(language.name())
     }
 
     /// Whether there is an SDK for a language.
-    pub fn has_sdk(&self, language: Language) -> bool {
+    pub(super) fn has_sdk(&self, language: Language) -> bool {
         self.refused.iter().all(|(refused, _)| *refused != language)
     }
 
     /// Generates the SDK for a language, or records the error.
-    pub fn generate(&mut self, workshop: &Workspace<'_>, language: Language) -> Result<()> {
+    pub(super) fn generate(&mut self, workshop: &Workspace<'_>, language: Language) -> Result<()> {
         let mut generate = workshop.command(workshop.tools.get(crate::tools::Tool::Pulumi)?)?;
         generate.args(["package", "gen-sdk"]).arg(&self.source.file).args(["--language", language.name(), "--local"]);
         generate.arg("--out").arg(workshop.path("sdks").join(&self.name)).args(self.source.arguments());

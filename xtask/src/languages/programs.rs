@@ -20,7 +20,7 @@ const TYPES: &str = "types";
 const USED_PACKAGES: [&str; 3] = ["denobridge", "infra", "values"];
 
 /// Compiles all programs and runs the executable ones.
-pub fn run(workshop: &Workspace<'_>, packages: &[Package], options: &Options) -> Result<()> {
+pub(super) fn run(workshop: &Workspace<'_>, packages: &[Package], options: &Options) -> Result<()> {
     let mut used: Vec<&Package> =
         packages.iter().filter(|package| USED_PACKAGES.contains(&package.name.as_str())).collect();
     if used.len() < USED_PACKAGES.len() {

@@ -14,13 +14,13 @@ const BEGIN: &str = "<!-- Written by `cargo xtask languages --update`. -->\n";
 const END: &str = "<!-- End of what is written. -->\n";
 
 /// Shows the table.
-pub fn print(results: &[PackageResults<'_>]) -> Result<()> {
+pub(super) fn print(results: &[PackageResults<'_>]) -> Result<()> {
     println!("{}", render(results));
     print_failures(results)
 }
 
 /// Compares the results with the documented table, or updates the table.
-pub fn check_or_update(project: &Project, results: &[PackageResults<'_>], update: bool) -> Result<()> {
+pub(super) fn check_or_update(project: &Project, results: &[PackageResults<'_>], update: bool) -> Result<()> {
     print(results)?;
     let path = project.path(DOCUMENT);
     let document = std::fs::read_to_string(&path).with_context(|| format!("failed to read {DOCUMENT}"))?;

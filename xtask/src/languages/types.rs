@@ -18,7 +18,7 @@ use super::{Workspace, files};
 use crate::process;
 
 /// The directory of the programs. Go programs are in subdirectories named after their packages.
-pub const SOURCES: &str = "tests/languages/types";
+pub(super) const SOURCES: &str = "tests/languages/types";
 
 const TYPESCRIPT_MARK: &str = "// @ts-expect-error ";
 const PYTHON_MARK: &str = "# pyright: ignore[";
@@ -32,12 +32,12 @@ struct ExpectedError {
 }
 
 /// Compiles all TypeScript files in the directory.
-pub fn compile_typescript(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
+pub(super) fn compile_typescript(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
     compile(workshop, folder)?.success().map(drop)
 }
 
 /// Also checks that the marked lines are rejected.
-pub fn check_typescript(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
+pub(super) fn check_typescript(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
     compile_typescript(workshop, folder)?;
     // Compile again without the markers, which suppress the errors.
     let unmarked = folder.join("unmarked");
@@ -96,7 +96,7 @@ fn compile(workshop: &Workspace<'_>, folder: &Path) -> Result<process::Captured>
 }
 
 /// Type-checks all Python files in the directory against the SDKs in `sdks`.
-pub fn type_check_python(workshop: &Workspace<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
+pub(super) fn type_check_python(workshop: &Workspace<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
     let configuration = json!({"include": ["*.py"], "extraPaths": sdks, "reportUnnecessaryTypeIgnoreComment": "error"});
     let errors = python::pyright(workshop, folder, &configuration)?;
     let errors: Vec<String> = errors.into_iter().map(|(_, error)| error).collect();
@@ -105,7 +105,7 @@ pub fn type_check_python(workshop: &Workspace<'_>, folder: &Path, sdks: &[PathBu
 }
 
 /// Also checks that the marked lines are rejected.
-pub fn check_python(workshop: &Workspace<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
+pub(super) fn check_python(workshop: &Workspace<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
     type_check_python(workshop, folder, sdks)?;
     let unmarked = folder.join("unmarked");
     std::fs::create_dir_all(&unmarked).context("failed to create a folder")?;
@@ -142,7 +142,7 @@ impl ExpectedError {
 }
 
 /// Checks each Go directory against the SDK of the same name, in a separate module below `modules`.
-pub fn check_go(workshop: &Workspace<'_>, modules: &Path) -> Result<()> {
+pub(super) fn check_go(workshop: &Workspace<'_>, modules: &Path) -> Result<()> {
     for programs in files::sorted_entries(&workshop.project.path(SOURCES).join("go"))? {
         check_go_package(workshop, &programs, &modules.join(file_name(&programs)))?;
     }

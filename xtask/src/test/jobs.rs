@@ -13,13 +13,13 @@ use crate::process;
 const WORKERS: usize = 2;
 
 /// A test suite to run.
-pub struct Job {
+pub(super) struct Job {
     name: String,
     command: Command,
 }
 
 /// A finished job.
-pub struct FinishedJob {
+pub(super) struct FinishedJob {
     pub name: String,
     pub duration: Duration,
     /// An error includes the job's output.
@@ -27,7 +27,7 @@ pub struct FinishedJob {
 }
 
 impl Job {
-    pub fn new(name: &str, command: Command) -> Self {
+    pub(super) fn new(name: &str, command: Command) -> Self {
         Self { name: name.to_owned(), command }
     }
 
@@ -57,7 +57,7 @@ impl Job {
 }
 
 /// Starts the jobs in order. A failure does not stop the remaining jobs.
-pub fn run(jobs: Vec<Job>) -> Vec<FinishedJob> {
+pub(super) fn run(jobs: Vec<Job>) -> Vec<FinishedJob> {
     let queue = Mutex::new(jobs.into_iter());
     let next = || queue.lock().next();
     thread::scope(|scope| {

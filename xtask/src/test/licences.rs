@@ -20,7 +20,7 @@ struct Policy {
 }
 
 /// Fails with a list of every package that breaks the policy.
-pub fn check(project: &Project) -> Result<()> {
+pub(super) fn check(project: &Project) -> Result<()> {
     let path = project.path("deny.toml");
     let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
     let policy = Policy::parse(&text).with_context(|| path.display().to_string())?;

@@ -9,7 +9,7 @@ use crate::files;
 use crate::project::Project;
 
 /// Reports every broken link.
-pub fn check(project: &Project) -> Result<()> {
+pub(super) fn check(project: &Project) -> Result<()> {
     let pages = files::find(project.root(), &|name| name.ends_with(".md"))?;
     let mut broken = Vec::new();
     let mut count = 0;

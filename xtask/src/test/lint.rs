@@ -15,7 +15,7 @@ const IGNORE_FILE: &str = ".lintignore";
 const SUFFIXES: [&str; 3] = [".py", ".sh", ".go"];
 
 /// Runs the linters and the type checker.
-pub fn check(project: &Project, tools: &Paths) -> Result<()> {
+pub(super) fn check(project: &Project, tools: &Paths) -> Result<()> {
     let run = |program: &Path, arguments: &[&str], files: &[PathBuf]| {
         process::run(Command::new(program).current_dir(project.root()).args(arguments).args(files))
     };

@@ -23,7 +23,7 @@ const NODE_PROGRAMS: [&str; 4] = [
 const INVALID_SCRIPT_SUFFIX: &str = ".wrong.ts";
 
 /// Formatting, lints and types of every script.
-pub fn check(project: &Project, deno: &Path) -> Result<()> {
+pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
     let mut scripts =
         files::find(project.root(), &|name| name.ends_with(".ts") && !name.ends_with(INVALID_SCRIPT_SUFFIX))?;
     scripts.retain(|script| PROJECTS.iter().all(|folder| !script.starts_with(project.path(folder))));

@@ -106,7 +106,7 @@ pub enum Tool {
 }
 
 /// How a tool is installed.
-pub enum Source {
+pub(super) enum Source {
     Deno,
     OldestDeno,
     Go,
@@ -117,14 +117,14 @@ pub enum Source {
 }
 
 /// conda-forge packages that are installed together. The solver chooses the versions of their shared libraries.
-pub struct CondaEnvironment {
+pub(super) struct CondaEnvironment {
     /// The directory below `.tools/`.
     pub folder: &'static str,
     pub packages: &'static [&'static str],
 }
 
 /// A self-contained executable in a conda-forge package.
-pub struct CondaProgram {
+pub(super) struct CondaProgram {
     pub package: String,
     pub version: &'static str,
     /// The file name, without a version or platform suffix.

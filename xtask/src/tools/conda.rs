@@ -12,7 +12,7 @@ use crate::project::Project;
 use crate::{files, process};
 
 impl CondaProgram {
-    pub fn recipe(&self, tool: Tool) -> Recipe {
+    pub(super) fn recipe(&self, tool: Tool) -> Recipe {
         Recipe {
             name: tool.name(),
             path: store::executable(self.folder, &self.executable),
@@ -22,7 +22,7 @@ impl CondaProgram {
     }
 
     /// Installs the package into a temporary directory and keeps only the executable.
-    pub fn install(&self, project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+    pub(super) fn install(&self, project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
         let prefix = store.work_folder()?;
         install_packages(project, store, prefix.path(), &[&self.spec()])?;
         // Providers have a version suffix. Their directory depends on the age of the package.
@@ -38,12 +38,12 @@ impl CondaProgram {
 }
 
 impl CondaEnvironment {
-    pub fn recipe(&self, store: &Store) -> Recipe {
+    pub(super) fn recipe(&self, store: &Store) -> Recipe {
         store.environment_recipe(self.folder, Path::new(self.folder).join("bin"), &self.packages.join("\n"))
     }
 
     /// Creates the environment and returns its `bin` directory.
-    pub fn install(&self, project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+    pub(super) fn install(&self, project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
         store.create_environment(recipe, self.folder, |prefix| install_packages(project, store, prefix, self.packages))
     }
 }

@@ -21,7 +21,7 @@ const SOURCES: [(&str, Fetch); 2] =
     [("downloaded from PyPI", from_pypi), ("downloaded from npm", |work| from_npm(work, VERSION_ON_NPM))];
 
 /// Finds Deno 2 on PATH and resolves its real path. A version manager's shim adds 0.2 s to every start.
-pub fn system_deno() -> Option<(PathBuf, String)> {
+pub(super) fn system_deno() -> Option<(PathBuf, String)> {
     let shim = process::find_on_path("deno")?;
     let mut ask = Command::new(shim);
     ask.args(["eval", "--no-config", "console.log(Deno.execPath()); console.log(Deno.version.deno)"]);
@@ -30,7 +30,7 @@ pub fn system_deno() -> Option<(PathBuf, String)> {
     is_at_least(version, (2, 0)).then(|| (PathBuf::from(path), version.to_owned()))
 }
 
-pub fn recipe() -> Recipe {
+pub(super) fn recipe() -> Recipe {
     Recipe {
         name: "deno".to_owned(),
         path: store::executable("bin", "deno"),
@@ -39,7 +39,7 @@ pub fn recipe() -> Recipe {
     }
 }
 
-pub fn oldest_recipe() -> Recipe {
+pub(super) fn oldest_recipe() -> Recipe {
     Recipe {
         name: "deno-oldest".to_owned(),
         path: store::executable("bin", "deno-oldest"),
@@ -48,7 +48,7 @@ pub fn oldest_recipe() -> Recipe {
     }
 }
 
-pub fn download_oldest(store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+pub(super) fn download_oldest(store: &Store, recipe: &Recipe) -> Result<PathBuf> {
     let work = store.work_folder()?;
     let binary = from_npm(work.path(), OLDEST_VERSION)?;
     check(&binary)?;
@@ -56,7 +56,7 @@ pub fn download_oldest(store: &Store, recipe: &Recipe) -> Result<PathBuf> {
 }
 
 /// Downloads Deno with pip or npm, and returns the source.
-pub fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, PathBuf)> {
+pub(super) fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, PathBuf)> {
     let mut failures = Vec::new();
     for (how, fetch) in SOURCES {
         let work = store.work_folder()?;

@@ -117,7 +117,7 @@ fn program(tool: Tool) -> Result<GoProgram> {
 }
 
 /// The recipe for the tool's current sources.
-pub fn recipe(project: &Project, tool: Tool) -> Result<Recipe> {
+pub(super) fn recipe(project: &Project, tool: Tool) -> Result<Recipe> {
     let program = program(tool)?;
     let pin = project.path(program.pin);
     let read = |name: &str| {
@@ -151,7 +151,7 @@ fn sources(folder: &Path) -> Result<Vec<String>> {
 }
 
 /// Builds the tool in a temporary directory and installs it atomically.
-pub fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recipe) -> Result<PathBuf> {
+pub(super) fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recipe) -> Result<PathBuf> {
     if process::find_on_path("go").is_none() {
         bail!("go is not on PATH\nhint: install Go 1.26.8 or newer from https://go.dev/dl/");
     }

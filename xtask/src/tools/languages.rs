@@ -16,7 +16,7 @@ const FOLDER: &str = "languages";
 /// The manifests and lock files.
 const PINNED_FILES: [&str; 3] = ["package.json", "package-lock.json", "requirements.txt"];
 
-pub fn recipe(project: &Project, store: &Store) -> Result<Recipe> {
+pub(super) fn recipe(project: &Project, store: &Store) -> Result<Recipe> {
     let mut digest = Sha256::new();
     for file in PINNED_FILES {
         let path = source(project, file);
@@ -27,7 +27,7 @@ pub fn recipe(project: &Project, store: &Store) -> Result<Recipe> {
 }
 
 /// Creates `node_modules` and `venv`, and returns the directory that contains them.
-pub fn install(project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+pub(super) fn install(project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
     store.create_environment(recipe, FOLDER, |folder| {
         std::fs::create_dir_all(folder)?;
         for file in PINNED_FILES {

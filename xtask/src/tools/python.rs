@@ -10,20 +10,21 @@ use crate::process;
 use crate::project::Project;
 
 /// A virtual environment below `.tools/`.
-pub struct Environment {
+pub(super) struct Environment {
     folder: &'static str,
     requirements: &'static str,
 }
 
 /// The packages that tests and linters use.
-pub const TESTS: Environment = Environment { folder: "python", requirements: "tests/tools/python/requirements.txt" };
+pub(super) const TESTS: Environment =
+    Environment { folder: "python", requirements: "tests/tools/python/requirements.txt" };
 
 /// The conda installer alone, so that installing Terraform does not download moto.
-pub const INSTALLER: Environment =
+pub(super) const INSTALLER: Environment =
     Environment { folder: "installer", requirements: "tests/tools/conda/requirements.txt" };
 
 impl Environment {
-    pub fn recipe(&self, project: &Project, store: &Store) -> Result<Recipe> {
+    pub(super) fn recipe(&self, project: &Project, store: &Store) -> Result<Recipe> {
         let file = project.path(self.requirements);
         let pins = std::fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
         let interpreter = if cfg!(windows) { "Scripts/python" } else { "bin/python3" };
@@ -31,7 +32,7 @@ impl Environment {
     }
 
     /// Creates the environment unless it is up to date, and returns its interpreter.
-    pub fn install(&self, project: &Project, store: &Store) -> Result<PathBuf> {
+    pub(super) fn install(&self, project: &Project, store: &Store) -> Result<PathBuf> {
         let recipe = self.recipe(project, store)?;
         if let Some(interpreter) = store.cached(&recipe) {
             return Ok(interpreter);
@@ -47,6 +48,6 @@ impl Environment {
 }
 
 /// The user's interpreter.
-pub fn system_interpreter() -> Result<PathBuf> {
+pub(super) fn system_interpreter() -> Result<PathBuf> {
     ["python3", "python"].into_iter().find_map(process::find_on_path).context("Python is not on PATH")
 }

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use crate::project::Project;
 
 /// The name, destination and build inputs of a tool.
-pub struct Recipe {
+pub(super) struct Recipe {
     /// The unique name of the stamp.
     pub name: String,
     /// The installed path, relative to `.tools/`.
@@ -21,18 +21,18 @@ pub struct Recipe {
 }
 
 /// The path of an executable in `folder`, with the platform's suffix.
-pub fn executable(folder: &str, name: &str) -> PathBuf {
+pub(super) fn executable(folder: &str, name: &str) -> PathBuf {
     Path::new(folder).join(format!("{name}{}", std::env::consts::EXE_SUFFIX))
 }
 
 /// The folder of installed tools.
-pub struct Store {
+pub(super) struct Store {
     root: PathBuf,
 }
 
 impl Store {
     /// Opens the folder, creating it when absent.
-    pub fn open(project: &Project) -> Result<Self> {
+    pub(super) fn open(project: &Project) -> Result<Self> {
         let store = Self { root: project.path(".tools") };
         for folder in [store.bin(), store.stamps(), store.staging_dir()] {
             std::fs::create_dir_all(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
@@ -41,7 +41,7 @@ impl Store {
     }
 
     /// Where the tools that belong on PATH are.
-    pub fn bin(&self) -> PathBuf {
+    pub(super) fn bin(&self) -> PathBuf {
         self.root.join("bin")
     }
 
@@ -55,7 +55,7 @@ impl Store {
     }
 
     /// Acquires the installation lock. It is released when the file is closed or the process exits.
-    pub fn lock(&self) -> Result<File> {
+    pub(super) fn lock(&self) -> Result<File> {
         let path = self.root.join("lock");
         let open = File::options().create(true).truncate(false).write(true).open(&path);
         let file = open.with_context(|| format!("failed to open {}", path.display()))?;
@@ -69,20 +69,20 @@ impl Store {
     }
 
     /// The installed program, if it matches the recipe.
-    pub fn cached(&self, recipe: &Recipe) -> Option<PathBuf> {
+    pub(super) fn cached(&self, recipe: &Recipe) -> Option<PathBuf> {
         let program = self.destination(recipe);
         let stamp = std::fs::read_to_string(self.stamp(recipe)).ok()?;
         (stamp == recipe.fingerprint && program.exists()).then_some(program)
     }
 
     /// A temporary staging directory.
-    pub fn work_folder(&self) -> Result<TempDir> {
+    pub(super) fn work_folder(&self) -> Result<TempDir> {
         tempfile::tempdir_in(self.staging_dir())
             .with_context(|| format!("failed to create a folder in {}", self.staging_dir().display()))
     }
 
     /// Moves a finished program to its destination.
-    pub fn commit(&self, recipe: &Recipe, finished: &Path) -> Result<PathBuf> {
+    pub(super) fn commit(&self, recipe: &Recipe, finished: &Path) -> Result<PathBuf> {
         self.install_with_stamp(recipe, || {
             let program = self.destination(recipe);
             make_executable(finished)?;
@@ -92,13 +92,13 @@ impl Store {
     }
 
     /// The recipe of an environment in `folder`. Environments contain absolute paths, so moving the project invalidates them.
-    pub fn environment_recipe(&self, folder: &str, path: PathBuf, pins: &str) -> Recipe {
+    pub(super) fn environment_recipe(&self, folder: &str, path: PathBuf, pins: &str) -> Recipe {
         let fingerprint = format!("{}\n{pins}", self.root.display());
         Recipe { name: format!("{folder}-environment"), path, version: String::new(), fingerprint }
     }
 
     /// Deletes `folder` and calls `create` with its absolute path.
-    pub fn create_environment(
+    pub(super) fn create_environment(
         &self,
         recipe: &Recipe,
         folder: &str,
@@ -125,7 +125,7 @@ impl Store {
     }
 
     /// The absolute path of the installed tool.
-    pub fn destination(&self, recipe: &Recipe) -> PathBuf {
+    pub(super) fn destination(&self, recipe: &Recipe) -> PathBuf {
         self.root.join(&recipe.path)
     }
 

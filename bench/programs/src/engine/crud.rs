@@ -18,7 +18,7 @@ const TOKEN: &str = "time:index/offset:Offset";
 const PARALLEL: usize = 10;
 
 /// Returns the plugin's CPU microseconds for each kind of call, and their sum as `cycle`.
-pub async fn measure(plugin: &mut Plugin, provider: &str, count: usize) -> Result<Value> {
+pub(crate) async fn measure(plugin: &mut Plugin, provider: &str, count: usize) -> Result<Value> {
     plugin.load(provider).await?;
     plugin.configure().await?;
     let _warm_up = lifecycle(plugin, count.div_ceil(10)).await?;

@@ -11,7 +11,7 @@ use crate::wire::*;
 struct NullEngine;
 
 /// Serves until this process exits, and returns the address.
-pub async fn listen() -> Result<String> {
+pub(crate) async fn listen() -> Result<String> {
     let incoming =
         TcpIncoming::bind("127.0.0.1:0".parse()?).map_err(|error| anyhow::anyhow!("failed to listen: {error}"))?;
     let address = incoming.local_addr().context("failed to read the listening address")?.to_string();

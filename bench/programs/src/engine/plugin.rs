@@ -16,7 +16,7 @@ use crate::wire::resource_provider_client::ResourceProviderClient;
 use crate::wire::{ConfigureRequest, ParameterizeRequest};
 
 /// A client for the plugin. Clones share the connection.
-pub type Client = ResourceProviderClient<Channel>;
+pub(crate) type Client = ResourceProviderClient<Channel>;
 
 /// The message size limit of Pulumi's engine.
 const MAX_RESPONSE_BYTES: usize = 400 << 20;
@@ -25,7 +25,7 @@ const MAX_RESPONSE_BYTES: usize = 400 << 20;
 const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A running plugin.
-pub struct Plugin {
+pub(crate) struct Plugin {
     child: Child,
     pub process: Process,
     /// The time until the plugin printed its port.
@@ -34,7 +34,7 @@ pub struct Plugin {
 }
 
 impl Plugin {
-    pub async fn start(program: &Path, engine: &str) -> Result<Self> {
+    pub(crate) async fn start(program: &Path, engine: &str) -> Result<Self> {
         let mut command = Command::new(program);
         // Stdin stays open, because the plugin treats its end as the engine's exit.
         command.arg(engine).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
@@ -53,18 +53,18 @@ impl Plugin {
     }
 
     /// Calls Parameterize and returns the package name.
-    pub async fn parameterize(&mut self, parameters: Parameters) -> Result<String> {
+    pub(crate) async fn parameterize(&mut self, parameters: Parameters) -> Result<String> {
         let response = self.client.parameterize(ParameterizeRequest { parameters: Some(parameters) }).await;
         Ok(response.context("Parameterize failed")?.into_inner().name)
     }
 
     /// Calls Parameterize with a provider's path as the command-line argument.
-    pub async fn load(&mut self, provider: &str) -> Result<String> {
+    pub(crate) async fn load(&mut self, provider: &str) -> Result<String> {
         self.parameterize(Parameters::Args(ParametersArgs { args: vec![provider.to_owned()] })).await
     }
 
     /// Sends an empty configuration.
-    pub async fn configure(&mut self) -> Result<()> {
+    pub(crate) async fn configure(&mut self) -> Result<()> {
         let request = ConfigureRequest {
             args: Some(Struct::default()),
             accept_secrets: true,
@@ -77,12 +77,12 @@ impl Plugin {
     }
 
     /// The process of the bridged provider.
-    pub fn provider(&self) -> Option<Process> {
+    pub(crate) fn provider(&self) -> Option<Process> {
         self.process.children().into_iter().find(|child| child.is_terraform_provider())
     }
 
     /// Kills the plugin and its provider, which would outlive the Go bridge.
-    pub async fn kill(&mut self) -> Result<()> {
+    pub(crate) async fn kill(&mut self) -> Result<()> {
         #[cfg(target_os = "linux")]
         if let Some(Process(id)) = self.provider() {
             nix::sys::signal::kill(nix::unistd::Pid::from_raw(id.try_into()?), nix::sys::signal::SIGKILL)?;

@@ -5,12 +5,12 @@ use prost_types::{ListValue, Struct};
 use serde_json::{Value, json};
 
 /// Converts a JSON object. Returns `None` for other values.
-pub fn properties(object: &Value) -> Option<Struct> {
+pub(crate) fn properties(object: &Value) -> Option<Struct> {
     Some(Struct { fields: object.as_object()?.iter().map(|(name, value)| (name.clone(), property(value))).collect() })
 }
 
 /// Wraps a value in Pulumi's signature for secrets.
-pub fn secret(value: &str) -> Value {
+pub(crate) fn secret(value: &str) -> Value {
     json!({ "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", "value": value })
 }
 

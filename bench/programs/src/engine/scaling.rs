@@ -9,7 +9,7 @@ use crate::properties::{properties, secret};
 use crate::wire::diff_response::DiffChanges;
 use crate::wire::{CreateRequest, DiffRequest};
 
-pub async fn set_diff(plugin: &mut Plugin, provider: &str, count: usize) -> Result<Value> {
+pub(crate) async fn set_diff(plugin: &mut Plugin, provider: &str, count: usize) -> Result<Value> {
     plugin.load(provider).await?;
     plugin.configure().await?;
     let _warm_up = diff_archive(plugin, 1).await?;
@@ -37,7 +37,7 @@ async fn diff_archive(plugin: &mut Plugin, count: usize) -> Result<Value> {
     Ok(json!({ "cpu_ms": cpu.as_secs_f64() * 1e3 }))
 }
 
-pub async fn secrets(plugin: &mut Plugin, script: &str, count: usize) -> Result<Value> {
+pub(crate) async fn secrets(plugin: &mut Plugin, script: &str, count: usize) -> Result<Value> {
     plugin.configure().await?;
     create_with_secret(plugin, script, 0).await?;
     let before = plugin.process.cpu()?;

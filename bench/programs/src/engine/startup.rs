@@ -13,13 +13,13 @@ use crate::wire::parameterize_request::{Parameters, ParametersValue};
 /// The wait before a measurement, so that it includes background work such as writing a cache.
 const SETTLE_DELAY: Duration = Duration::from_millis(300);
 
-pub async fn idle(plugin: &Plugin) -> Result<Value> {
+pub(crate) async fn idle(plugin: &Plugin) -> Result<Value> {
     tokio::time::sleep(SETTLE_DELAY).await;
     let memory = plugin.process.tree().into_iter().map(Process::resident_mib).sum::<Result<f64>>()?;
     Ok(json!({ "elapsed_ms": plugin.startup.as_secs_f64() * 1e3, "resident_mib": memory }))
 }
 
-pub async fn parameterize(plugin: &mut Plugin, provider: &str) -> Result<Value> {
+pub(crate) async fn parameterize(plugin: &mut Plugin, provider: &str) -> Result<Value> {
     let (_, name) = provider.rsplit_once("terraform-provider-").context("invalid provider file name")?;
     // Both bridges read this format. Without a `repairs` field, denobridge applies its default repairs.
     let value = json!({ "local": { "path": provider } }).to_string().into_bytes();
@@ -30,7 +30,7 @@ pub async fn parameterize(plugin: &mut Plugin, provider: &str) -> Result<Value> 
     usage(plugin, started.elapsed()).await
 }
 
-pub async fn get_schema(plugin: &mut Plugin, provider: &str) -> Result<Value> {
+pub(crate) async fn get_schema(plugin: &mut Plugin, provider: &str) -> Result<Value> {
     let started = Instant::now();
     let request = GetSchemaRequest { subpackage_name: plugin.load(provider).await?, ..GetSchemaRequest::default() };
     let response = plugin.client.get_schema(request).await.context("GetSchema failed")?.into_inner();

@@ -17,7 +17,7 @@ use crate::wire::get_provider_schema::{Request, Response};
 use crate::wire::provider_client::ProviderClient;
 
 /// A client for the provider. Clones share the connection.
-pub type Client = ProviderClient<Channel>;
+pub(crate) type Client = ProviderClient<Channel>;
 
 /// The environment variable by which a provider detects that a host started it.
 const COOKIE: (&str, &str) =
@@ -29,7 +29,7 @@ const MAX_RESPONSE_BYTES: usize = 64 << 20;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running provider.
-pub struct Plugin {
+pub(crate) struct Plugin {
     child: Child,
     pub process: Process,
     pub started: Instant,
@@ -38,7 +38,7 @@ pub struct Plugin {
 
 impl Plugin {
     /// Starts a provider without TLS and connects to its socket.
-    pub async fn start(program: &Path) -> Result<Self> {
+    pub(crate) async fn start(program: &Path) -> Result<Self> {
         let started = Instant::now();
         let mut command = Command::new(program);
         command.env(COOKIE.0, COOKIE.1).env("PLUGIN_PROTOCOL_VERSIONS", "6").env_remove("PLUGIN_CLIENT_CERT");
@@ -56,19 +56,19 @@ impl Plugin {
         Ok(Self { child, process, started, client })
     }
 
-    pub async fn schema(&mut self) -> Result<Response> {
+    pub(crate) async fn schema(&mut self) -> Result<Response> {
         let schema = self.client.get_provider_schema(Request {}).await?.into_inner();
         requests::ensure_no_errors(&schema.diagnostics)?;
         Ok(schema)
     }
 
     /// Sends an empty configuration.
-    pub async fn configure(&mut self) -> Result<()> {
+    pub(crate) async fn configure(&mut self) -> Result<()> {
         let response = self.client.configure_provider(requests::configure()).await?.into_inner();
         requests::ensure_no_errors(&response.diagnostics)
     }
 
-    pub async fn kill(mut self) -> Result<()> {
+    pub(crate) async fn kill(mut self) -> Result<()> {
         self.child.kill().await.context("failed to kill the provider")
     }
 }

@@ -22,7 +22,7 @@ fn value(encoded: &[u8]) -> Option<DynamicValue> {
 }
 
 /// Fails with the first error.
-pub fn ensure_no_errors(diagnostics: &[Diagnostic]) -> Result<()> {
+pub(crate) fn ensure_no_errors(diagnostics: &[Diagnostic]) -> Result<()> {
     let error = diagnostics.iter().find(|diagnostic| diagnostic.severity() == diagnostic::Severity::Error);
     if let Some(error) = error {
         bail!("{}: {}", error.summary, error.detail);
@@ -31,7 +31,7 @@ pub fn ensure_no_errors(diagnostics: &[Diagnostic]) -> Result<()> {
 }
 
 /// A provider's configuration without settings.
-pub fn configure() -> configure_provider::Request {
+pub(crate) fn configure() -> configure_provider::Request {
     configure_provider::Request {
         terraform_version: "1.14.0".to_owned(),
         config: value(EMPTY),
@@ -40,7 +40,7 @@ pub fn configure() -> configure_provider::Request {
 }
 
 /// Plans the creation of the empty resource.
-pub async fn plan(mut client: Client, _: usize) -> Result<()> {
+pub(crate) async fn plan(mut client: Client, _: usize) -> Result<()> {
     let request = plan_resource_change::Request {
         type_name: "bench_empty".to_owned(),
         prior_state: value(NULL),
@@ -55,7 +55,7 @@ pub async fn plan(mut client: Client, _: usize) -> Result<()> {
 }
 
 /// Creates the empty resource.
-pub async fn apply(mut client: Client, _: usize) -> Result<()> {
+pub(crate) async fn apply(mut client: Client, _: usize) -> Result<()> {
     let request = apply_resource_change::Request {
         type_name: "bench_empty".to_owned(),
         prior_state: value(NULL),
@@ -70,7 +70,7 @@ pub async fn apply(mut client: Client, _: usize) -> Result<()> {
 }
 
 /// Reads a resource whose name and type depend on `number`.
-pub async fn read(mut client: Client, number: usize) -> Result<()> {
+pub(crate) async fn read(mut client: Client, number: usize) -> Result<()> {
     let state = value(&encode_thing(&format!("thing-{number}")));
     let request = read_resource::Request {
         type_name: format!("bench_thing_{:03}", number % THING_TYPES),
@@ -122,7 +122,7 @@ fn encode_thing(name: &str) -> Vec<u8> {
 }
 
 /// Removes irrelevant differences between schemas, such as attribute order and capabilities.
-pub fn normalize(mut provider: ProviderSchema) -> ProviderSchema {
+pub(crate) fn normalize(mut provider: ProviderSchema) -> ProviderSchema {
     provider.server_capabilities = None;
     provider.provider_meta = None;
     for schema in provider.resource_schemas.values_mut().chain(&mut provider.provider) {
@@ -147,7 +147,7 @@ fn sort(attributes: &mut [Attribute]) {
 }
 
 /// Describes the first difference between two schemas.
-pub fn difference(one: &ProviderSchema, other: &ProviderSchema) -> Option<String> {
+pub(crate) fn difference(one: &ProviderSchema, other: &ProviderSchema) -> Option<String> {
     let count = |schema: &ProviderSchema| schema.resource_schemas.len();
     if count(one) != count(other) {
         return Some(format!("{} and {} resource types", count(one), count(other)));

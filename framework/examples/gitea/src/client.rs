@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 /// Manages organizations, repositories and labels in Gitea.
 #[derive(Model)]
-pub struct Settings {
+pub(crate) struct Settings {
     /// The server's URL.
     #[tf(required, env = "GITEA_URL", validate = validators::regex("^https?://"))]
     url: String,
@@ -17,14 +17,14 @@ pub struct Settings {
 }
 
 /// A client for Gitea's API.
-pub struct Client {
+pub(crate) struct Client {
     http: reqwest::Client,
     url: Url,
     token: Secret<String>,
 }
 
 /// Creates the client that every resource gets from `Context::data`.
-pub async fn configure(request: ConfigureRequest<Settings>) -> Result<Client, Failure> {
+pub(crate) async fn configure(request: ConfigureRequest<Settings>) -> Result<Client, Failure> {
     // This fails only if a provider instance has installed it already.
     let _ = rustls::crypto::ring::default_provider().install_default();
     // Gitea redirects the old path of a renamed object, which is no longer the object that the configuration names.
@@ -34,19 +34,24 @@ pub async fn configure(request: ConfigureRequest<Settings>) -> Result<Client, Fa
 
 impl Client {
     /// Returns `None` if the object does not exist.
-    pub async fn get<T: DeserializeOwned>(&self, path: &[&str]) -> Result<Option<T>, Failure> {
+    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &[&str]) -> Result<Option<T>, Failure> {
         let body = self.request(Method::GET, path, None).await?;
         Ok(body.map(|body| serde_json::from_str(&body)).transpose()?)
     }
 
     /// Creates or changes an object, and returns it.
-    pub async fn send<T: DeserializeOwned>(&self, method: Method, path: &[&str], body: Json) -> Result<T, Failure> {
+    pub(crate) async fn send<T: DeserializeOwned>(
+        &self,
+        method: Method,
+        path: &[&str],
+        body: Json,
+    ) -> Result<T, Failure> {
         let body = self.request(method, path, Some(body)).await?;
         Ok(serde_json::from_str(&body.ok_or_else(|| format!("/{} does not exist", path.join("/")))?)?)
     }
 
     /// Deletes an object, unless it is already gone.
-    pub async fn delete(&self, path: &[&str]) -> Result<(), Failure> {
+    pub(crate) async fn delete(&self, path: &[&str]) -> Result<(), Failure> {
         self.request(Method::DELETE, path, None).await.map(drop)
     }
 

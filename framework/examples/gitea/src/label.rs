@@ -10,7 +10,7 @@ use crate::client::Client;
 
 /// Manages an issue label. The import ID is `OWNER/REPOSITORY/NUMBER`.
 #[derive(Model)]
-pub struct Label {
+pub(crate) struct Label {
     /// The label's ID on the server.
     #[tf(computed, use_state_for_unknown)]
     number: Tf<u32>,
@@ -53,7 +53,7 @@ impl Label {
 }
 
 /// The resource type.
-pub struct Labels;
+pub(crate) struct Labels;
 
 #[resource]
 impl Resource for Labels {

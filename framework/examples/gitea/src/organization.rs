@@ -9,7 +9,7 @@ use crate::client::Client;
 
 /// Manages an organization.
 #[derive(Model)]
-pub struct Organization {
+pub(crate) struct Organization {
     /// The organization's name.
     #[tf(computed, use_state_for_unknown)]
     id: Tf<String>,
@@ -52,7 +52,7 @@ async fn save(context: &Context, method: Method, path: &[&str], plan: &Organizat
 }
 
 /// The resource type.
-pub struct Organizations;
+pub(crate) struct Organizations;
 
 #[resource]
 impl Resource for Organizations {

@@ -12,7 +12,7 @@ use crate::client::Client;
 
 /// Manages an organization's repository. The import ID is `OWNER/NAME`.
 #[derive(Model)]
-pub struct Repository {
+pub(crate) struct Repository {
     /// The organization.
     #[tf(required, requires_replace)]
     owner: String,
@@ -54,7 +54,7 @@ impl Repository {
 }
 
 /// The resource type.
-pub struct Repositories;
+pub(crate) struct Repositories;
 
 #[resource]
 impl Resource for Repositories {

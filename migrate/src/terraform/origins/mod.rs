@@ -75,12 +75,12 @@ impl Origins {
     }
 
     /// The value, if only one is possible with the defaults of [`Self::variables`].
-    pub fn single_value(&self) -> Option<&Json> {
+    pub(crate) fn single_value(&self) -> Option<&Json> {
         self.constants.first().filter(|first| self.is_closed() && self.constants.iter().all(|it| it == *first))
     }
 
     /// Whether the value can only be null or an empty collection.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.is_closed() && self.constants.iter().all(|it| it.is_null() || *it == json!([]))
     }
 }
@@ -95,7 +95,7 @@ pub(crate) struct Tracer<'c> {
 
 impl<'c> Tracer<'c> {
     /// The origins of a part of a resource's configuration. `path` starts with the name of an argument.
-    pub fn resource(self, address: &Address, path: &[Selector]) -> Origins {
+    pub(crate) fn resource(self, address: &Address, path: &[Selector]) -> Origins {
         let block =
             self.configuration.block(&address.module, &format!("{}.{}", address.type_name, address.resource.name));
         let mut trace = Trace::new(self);
@@ -105,7 +105,7 @@ impl<'c> Tracer<'c> {
     }
 
     /// The origins of an expression in a module.
-    pub fn expression(self, module: &Module, expression: &'c Expression, path: &[Selector]) -> Origins {
+    pub(crate) fn expression(self, module: &Module, expression: &'c Expression, path: &[Selector]) -> Origins {
         let mut trace = Trace::new(self);
         trace.visit(&Scope::for_module(module.clone()), expression, path);
         trace.found

@@ -22,7 +22,7 @@ pub(super) struct Scope<'c> {
 }
 
 impl Scope<'_> {
-    pub fn for_module(module: Module) -> Self {
+    pub(super) fn for_module(module: Module) -> Self {
         Self { module, instance: None, iteration: None }
     }
 }
@@ -39,7 +39,7 @@ fn instance_key<'p>(block: &Block, path: &'p [Selector]) -> (Option<Key>, &'p [S
 }
 
 impl<'c> Trace<'c> {
-    pub fn visit_name(&mut self, scope: &Scope<'c>, root: &str, path: &[Selector]) {
+    pub(super) fn visit_name(&mut self, scope: &Scope<'c>, root: &str, path: &[Selector]) {
         let mut iterations =
             std::iter::successors(scope.iteration.as_deref(), |(.., outer)| outer.iteration.as_deref());
         let binds = |iteration: &ForExpr| {

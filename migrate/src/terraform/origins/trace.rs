@@ -36,11 +36,11 @@ pub(super) fn split_path(path: &[Selector]) -> Option<(&Selector, &[Selector])> 
 }
 
 impl<'c> Trace<'c> {
-    pub fn new(tracer: Tracer<'c>) -> Self {
+    pub(super) fn new(tracer: Tracer<'c>) -> Self {
         Self { tracer, found: Origins::default(), visits: 0, depth: 0, is_sensitive: false }
     }
 
-    pub fn find(&self, scope: &Scope<'c>, name: &str) -> Option<&'c Block> {
+    pub(super) fn find(&self, scope: &Scope<'c>, name: &str) -> Option<&'c Block> {
         self.tracer.configuration.block(&scope.module, name)
     }
 
@@ -73,7 +73,7 @@ impl<'c> Trace<'c> {
     }
 
     /// Records that the value is computed from the results of `trace`.
-    pub fn record_computed(&mut self, trace: impl FnOnce(&mut Self)) {
+    pub(super) fn record_computed(&mut self, trace: impl FnOnce(&mut Self)) {
         let inner = self.trace_isolated(trace);
         self.found.is_open = true;
         self.found.parts.extend(inner.references.into_iter().chain(inner.parts));
@@ -85,7 +85,7 @@ impl<'c> Trace<'c> {
         self.found.is_sensitive |= inner.is_sensitive;
     }
 
-    pub fn with_sensitivity(&mut self, is_sensitive: bool, trace: impl FnOnce(&mut Self)) {
+    pub(super) fn with_sensitivity(&mut self, is_sensitive: bool, trace: impl FnOnce(&mut Self)) {
         let outer = self.is_sensitive;
         self.is_sensitive |= is_sensitive;
         self.found.is_sensitive |= is_sensitive;
@@ -109,7 +109,7 @@ impl<'c> Trace<'c> {
         self.found.transformed.extend(self.found.parts[known..].to_vec());
     }
 
-    pub fn record_constant(&mut self, value: Option<Json>, path: &[Selector]) {
+    pub(super) fn record_constant(&mut self, value: Option<Json>, path: &[Selector]) {
         match value {
             Some(value) if value.is_null() || matches!(path, [] | [Selector::Everything]) => {
                 self.found.constants.push(value);
@@ -125,7 +125,7 @@ impl<'c> Trace<'c> {
         self.record_constant(is_empty.then(|| json!([])), &[]);
     }
 
-    pub fn visit_block(&mut self, scope: &Scope<'c>, block: Option<&'c Block>, path: &[Selector]) {
+    pub(super) fn visit_block(&mut self, scope: &Scope<'c>, block: Option<&'c Block>, path: &[Selector]) {
         match (block, split_path(path)) {
             (Some(block), Some((Selector::Name(name), rest))) => self.visit_argument(scope, block, name, rest),
             (Some(block), Some((_, rest))) => {
@@ -136,14 +136,14 @@ impl<'c> Trace<'c> {
         }
     }
 
-    pub fn visit_argument(&mut self, scope: &Scope<'c>, block: &'c Block, name: &str, path: &[Selector]) {
+    pub(super) fn visit_argument(&mut self, scope: &Scope<'c>, block: &'c Block, name: &str, path: &[Selector]) {
         match block.argument(name) {
             Some(expression) => self.visit(scope, expression, path),
             None => self.record_constant((!block.has(name)).then_some(Json::Null), path),
         }
     }
 
-    pub fn visit(&mut self, scope: &Scope<'c>, expression: &'c Expression, path: &[Selector]) {
+    pub(super) fn visit(&mut self, scope: &Scope<'c>, expression: &'c Expression, path: &[Selector]) {
         if self.visits >= MAX_VISITS || self.depth >= MAX_DEPTH {
             return self.record_constant(None, path);
         }

@@ -21,9 +21,9 @@ pub(crate) use leases::Leases;
 
 /// Private data keys: the script's data, its run settings and the lease ID.
 mod key {
-    pub const DATA: &str = "data";
-    pub const SCRIPT: &str = "script";
-    pub const LEASE: &str = "lease";
+    pub(super) const DATA: &str = "data";
+    pub(super) const SCRIPT: &str = "script";
+    pub(super) const LEASE: &str = "lease";
 }
 
 /// The generic ephemeral resource.

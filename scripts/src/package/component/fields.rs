@@ -15,17 +15,17 @@ use crate::package::rules::{Comparer, Functions, Node, visible_part, with_genera
 use crate::package::schema::{OnMissing, Shape, from_script, to_script};
 
 impl Layout {
-    pub fn fields(&self, object: &Value) -> Value {
+    pub(crate) fn fields(&self, object: &Value) -> Value {
         to_script(self.rules.shape(), object)
     }
 
     /// `object` with the given fields. A value of the wrong type becomes null.
-    pub fn with_fields(&self, object: &Value, fields: &Value) -> Value {
+    pub(crate) fn with_fields(&self, object: &Value, fields: &Value) -> Value {
         self.planned_object(object, object, fields)
     }
 
     /// `prior` with the given fields, in the types that `config` requires.
-    pub fn planned_object(&self, prior: &Value, config: &Value, fields: &Value) -> Value {
+    pub(crate) fn planned_object(&self, prior: &Value, config: &Value, fields: &Value) -> Value {
         let converted = from_script(self.rules.shape(), fields, OnMissing::UseNull, &mut Vec::new());
         let converted = with_exact_types(&self.rules.root(), converted, prior, config);
         let attributes = converted.as_entries().into_iter().flatten();
@@ -51,7 +51,7 @@ fn with_exact_types(node: &Node<'_>, value: Value, prior: &Value, config: &Value
 impl Component {
     /// Applies a rule, calling the script for the default and equality functions that it needs. `objects` hold the values
     /// that the rule works on; their secrets are redacted.
-    pub async fn evaluate<T>(
+    pub(crate) async fn evaluate<T>(
         &self,
         context: &Context,
         (schema, objects): (&Schema, &[&Value]),
@@ -72,7 +72,7 @@ impl Component {
     }
 
     /// The configuration of a data source with the results of default functions, so that its attributes show them.
-    pub async fn with_generated_defaults(
+    pub(crate) async fn with_generated_defaults(
         &self,
         context: &Context,
         schema: &Schema,

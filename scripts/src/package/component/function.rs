@@ -49,7 +49,7 @@ const GENERIC_ARGUMENTS: i64 = 2;
 
 impl TypedFunction {
     /// Builds a function from its description, and returns it with its Terraform name.
-    pub fn from_description(
+    pub(crate) fn from_description(
         file: &str,
         location: &str,
         (name, described): (&str, &FunctionDescription),

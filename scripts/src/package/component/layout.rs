@@ -52,7 +52,7 @@ pub(in crate::package) type OmittedProps = BTreeSet<String>;
 
 impl Layout {
     /// Reads the schemas.
-    pub fn from_schemas(outline: &ComponentSchemas<'_>) -> Result<Self, TypedError> {
+    pub(crate) fn from_schemas(outline: &ComponentSchemas<'_>) -> Result<Self, TypedError> {
         let part = |member: &'static str, schema: Option<&Json>| match schema {
             Some(schema) => read_object(schema, &SchemaLocation::new(outline.file, member)),
             None => Ok(Vec::new()),
@@ -77,7 +77,7 @@ impl Layout {
         Ok(layout)
     }
 
-    pub fn kind(&self) -> ComponentKind {
+    pub(crate) fn kind(&self) -> ComponentKind {
         self.kind
     }
 
@@ -156,7 +156,7 @@ impl Layout {
     }
 
     /// The attributes, in the order of the schemas.
-    pub fn attributes(&self) -> Vec<Attribute> {
+    pub(crate) fn attributes(&self) -> Vec<Attribute> {
         let given = self.props.iter().map(|property| {
             let mut attribute = attribute(property, self.role(property));
             self.mark_computed(&self.rules.root(), &mut attribute);
@@ -216,19 +216,19 @@ impl Layout {
     }
 
     /// Whether the resource has an attribute to switch off write-only change detection. A prop of that name takes precedence.
-    pub fn has_detection_switch(&self) -> bool {
+    pub(crate) fn has_detection_switch(&self) -> bool {
         let mut all = [&self.props, &self.write_only, &self.state, &self.sensitive].into_iter().flatten();
         self.tracks_secrets() && !all.any(|property| &*property.terraform == DETECT_WRITE_ONLY_CHANGES)
     }
 
     /// The configured value of that attribute.
-    pub fn detects_write_only_changes(&self, config: &Value) -> Value {
+    pub(crate) fn detects_write_only_changes(&self, config: &Value) -> Value {
         let switch = config.attribute(DETECT_WRITE_ONLY_CHANGES).filter(|_| self.has_detection_switch());
         switch.cloned().unwrap_or_else(|| Value::null(Type::Bool))
     }
 
     /// Whether the component is a resource with write-only props.
-    pub fn tracks_secrets(&self) -> bool {
+    pub(crate) fn tracks_secrets(&self) -> bool {
         self.has_id() && !self.write_only.is_empty()
     }
 
@@ -241,7 +241,7 @@ impl Layout {
     }
 
     /// The props that a configuration leaves to the script.
-    pub fn omitted_props(&self, config: &Value) -> OmittedProps {
+    pub(crate) fn omitted_props(&self, config: &Value) -> OmittedProps {
         let left = self
             .server_chosen_props()
             .filter(|property| config.attribute(&property.terraform).is_none_or(Value::is_null));
@@ -249,38 +249,38 @@ impl Layout {
     }
 
     /// The server-chosen props that are missing from an imported or listed object's props.
-    pub fn missing_props(&self, props: &Value) -> OmittedProps {
+    pub(crate) fn missing_props(&self, props: &Value) -> OmittedProps {
         let left =
             self.server_chosen_props().filter(|property| props.attribute(&property.script).is_none_or(Value::is_null));
         left.map(|property| property.terraform.to_string()).collect()
     }
 
     /// The props that the script gets for an object.
-    pub fn script_props(&self, object: &Value, left_out: &OmittedProps) -> Value {
+    pub(crate) fn script_props(&self, object: &Value, left_out: &OmittedProps) -> Value {
         let props = script_object(&self.props, object, &|property| !left_out.contains(&*property.terraform));
         let root = self.rules.root();
         with_valid_nulls(&root, &with_nested_defaults(&root, &props))
     }
 
     /// The write-only props of a configuration; null where none is given.
-    pub fn write_only_props(&self, config: &Value) -> Value {
+    pub(crate) fn write_only_props(&self, config: &Value) -> Value {
         let given = script_object(&self.write_only, config, &|_| true);
         let is_empty = given.as_entries().is_some_and(|members| members.values().all(Value::is_null));
         if is_empty { Value::null(Type::Dynamic) } else { with_valid_nulls(&self.write_only_rules.root(), &given) }
     }
 
     /// The object's state in the script's format.
-    pub fn script_state(&self, object: &Value) -> Value {
+    pub(crate) fn script_state(&self, object: &Value) -> Value {
         extract_outputs(&self.state, object)
     }
 
     /// The object's sensitive state in the script's format.
-    pub fn script_sensitive_state(&self, object: &Value) -> Value {
+    pub(crate) fn script_sensitive_state(&self, object: &Value) -> Value {
         extract_outputs(&self.sensitive, object)
     }
 
     /// Fills unconfigured attributes from `answers`, the returned state and sensitive state.
-    pub fn with_outputs(
+    pub(crate) fn with_outputs(
         &self,
         object: Value,
         answers: [&Value; 2],
@@ -304,12 +304,12 @@ impl Layout {
     }
 
     /// Whether the value is configured, and so takes precedence over the response.
-    pub fn is_configured(&self, property: &Property, left_out: &OmittedProps) -> bool {
+    pub(crate) fn is_configured(&self, property: &Property, left_out: &OmittedProps) -> bool {
         contains_property(&self.props, property) && !left_out.contains(&*property.terraform)
     }
 
     /// The output properties, by generic attribute name.
-    pub fn output_properties(&self) -> [(&'static str, &Vec<Property>); 2] {
+    pub(crate) fn output_properties(&self) -> [(&'static str, &Vec<Property>); 2] {
         [("state", &self.state), ("sensitive_state", &self.sensitive)]
     }
 }

@@ -10,7 +10,7 @@ use crate::package::schema::{Mismatch, Property, resolve_path};
 
 impl Layout {
     /// Rewrites the attribute paths of a generic component's diagnostics.
-    pub fn diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
+    pub(crate) fn diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
         let moved = diagnostics.into_iter().map(|diagnostic| {
             let path = self.attribute_path(&diagnostic.attribute);
             let (attribute, detail) = generic::display_location(path, diagnostic.detail);
@@ -20,7 +20,7 @@ impl Layout {
     }
 
     /// Converts a generic attribute path to a typed one, or to the root if there is none.
-    pub fn attribute_path(&self, path: &Path) -> Path {
+    pub(crate) fn attribute_path(&self, path: &Path) -> Path {
         let Some((PathStep::Attribute(first), rest)) = path.steps().split_first() else { return Path::root() };
         let steps: Vec<String> = rest.iter().filter_map(step_name).collect();
         let within = |properties: &[Property]| resolve_path(properties, &steps).path;

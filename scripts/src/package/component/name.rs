@@ -19,7 +19,7 @@ pub(in crate::package) struct ComponentName {
 
 impl ComponentName {
     /// The names of a script's component. `prefix` is the package's Terraform type prefix.
-    pub fn new(file: &str, description: &Description, prefix: &str) -> Result<Self, TypedError> {
+    pub(crate) fn new(file: &str, description: &Description, prefix: &str) -> Result<Self, TypedError> {
         let (kind, verb) = match description.kind {
             Kind::Resource => (ComponentKind::Resource, None),
             Kind::Datasource => (ComponentKind::DataSource, Some("Get")),
@@ -46,13 +46,13 @@ impl ComponentName {
     }
 
     /// The names of the corresponding list resource.
-    pub fn list(&self) -> Self {
+    pub(crate) fn list(&self) -> Self {
         let (kind, pulumi) = (ComponentKind::ListResource, format!("list{}", self.noun));
         Self { kind, pulumi, ..self.clone() }
     }
 
     /// The prefixes for reserved attribute names in Terraform and in Pulumi.
-    pub fn prefixes(&self) -> (String, String) {
+    pub(crate) fn prefixes(&self) -> (String, String) {
         let snake = snake_case(&self.noun).unwrap_or_default();
         let camel = camel_case(&snake);
         (snake, camel)

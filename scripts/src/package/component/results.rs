@@ -12,7 +12,7 @@ use crate::package::validation;
 
 impl Component {
     /// Validates the known props. `config` has the component's attributes.
-    pub fn check_props(&self, config: &Value) -> Diagnostics {
+    pub(crate) fn check_props(&self, config: &Value) -> Diagnostics {
         self.check_with_defaults(&self.apply_defaults(config))
     }
 
@@ -31,7 +31,7 @@ impl Component {
     }
 
     /// Validates a configuration. Returns the generic component's input and the configuration with defaults.
-    pub fn prepare_input(
+    pub(crate) fn prepare_input(
         &self,
         context: &Context,
         generic: &Schema,
@@ -49,7 +49,7 @@ impl Component {
     }
 
     /// Adds the generic component's result to the configuration, with an error if it violates the schema.
-    pub fn with_result(&self, config: Value, result: &Value, method: &str) -> (Value, Option<Diagnostic>) {
+    pub(crate) fn with_result(&self, config: Value, result: &Value, method: &str) -> (Value, Option<Diagnostic>) {
         let nothing = Value::null(denobridge_core::cty::Type::Dynamic);
         let part = |name: &str| result.attribute(name).unwrap_or(&nothing);
         let left_out = self.layout.omitted_props(&config);

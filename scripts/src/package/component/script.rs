@@ -34,7 +34,7 @@ pub(in crate::package) struct PackageData {
 
 impl Script {
     /// Adapts a context for the generic component.
-    pub fn context(&self, context: &Context) -> Context {
+    pub(crate) fn context(&self, context: &Context) -> Context {
         let data = context.provider_data::<PackageData>();
         context
             .clone()
@@ -43,7 +43,7 @@ impl Script {
     }
 
     /// Builds the generic component's input from the script's run settings and `members`.
-    pub fn object<'m>(
+    pub(crate) fn object<'m>(
         &self,
         context: &Context,
         schema: &Schema,

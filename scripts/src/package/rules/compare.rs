@@ -31,7 +31,7 @@ pub(in crate::package) struct Comparer<'f> {
 
 impl Comparer<'_> {
     /// Whether two values differ only in ways that the schema ignores.
-    pub fn equal(self, node: &Node<'_>, left: &Value, right: &Value) -> bool {
+    pub(crate) fn equal(self, node: &Node<'_>, left: &Value, right: &Value) -> bool {
         self.compare_with_defaults(Comparison::Equal, node, left, right)
     }
 

@@ -38,7 +38,7 @@ impl<'s> Subschema<'s> {
 pub(super) struct Cursor<'s>(Vec<Subschema<'s>>);
 
 impl<'s> Cursor<'s> {
-    pub fn from_documents(documents: impl IntoIterator<Item = &'s Json>) -> Self {
+    pub(super) fn from_documents(documents: impl IntoIterator<Item = &'s Json>) -> Self {
         Self::from_parts(documents.into_iter().map(|root| Subschema { root, schema: root }))
     }
 
@@ -75,7 +75,7 @@ impl<'s> Cursor<'s> {
     }
 
     /// Adds the union branches that describe `values`; all branches if no value decides.
-    pub fn select(self, values: &[&Value]) -> Self {
+    pub(super) fn select(self, values: &[&Value]) -> Self {
         self.expand(|part| {
             let branches: Vec<_> = UNION_KEYWORDS.iter().flat_map(|keyword| part.list(keyword)).collect();
             let present = values.iter().filter(|value| !value.is_null());
@@ -85,7 +85,7 @@ impl<'s> Cursor<'s> {
     }
 
     /// All subschemas at any depth.
-    pub fn descendants(&self) -> Self {
+    pub(super) fn descendants(&self) -> Self {
         self.clone().expand(|part| {
             let fields = part.schema["properties"].as_object().into_iter().flat_map(|fields| fields.values());
             let others = ["items", "additionalProperties"].into_iter().filter_map(|keyword| part.schema.get(keyword));
@@ -95,36 +95,36 @@ impl<'s> Cursor<'s> {
     }
 
     /// Whether a value can contain another value at this same position of the schema.
-    pub fn is_recursive(&self) -> bool {
+    pub(super) fn is_recursive(&self) -> bool {
         let all = self.descendants();
         let mut fields = all.get("properties").filter_map(Json::as_object).flat_map(|fields| fields.values());
         self.0.first().is_some_and(|own| fields.any(|field| std::ptr::eq(field, own.schema)))
     }
 
-    pub fn child(&self, key: &Key) -> Self {
+    pub(super) fn child(&self, key: &Key) -> Self {
         Self::from_parts(self.0.iter().filter_map(|part| part.child(key)))
     }
 
     /// The values of a keyword.
-    pub fn get(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
+    pub(super) fn get(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
         self.0.iter().filter_map(move |part| part.schema.get(keyword))
     }
 
     /// The items of a keyword that holds one value or an array.
-    pub fn items(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
+    pub(super) fn items(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
         self.get(keyword).flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice))
     }
 
-    pub fn field_names(&self) -> impl Iterator<Item = &'s str> {
+    pub(super) fn field_names(&self) -> impl Iterator<Item = &'s str> {
         self.get("properties").filter_map(Json::as_object).flat_map(|fields| fields.keys().map(String::as_str))
     }
 
-    pub fn declares(&self, name: &str) -> bool {
+    pub(super) fn declares(&self, name: &str) -> bool {
         self.get("properties").any(|fields| fields.get(name).is_some())
     }
 
     /// Whether `type`, `const` and `enum` allow the value. Other constraints do not tell branches apart.
-    pub fn allows(&self, value: &Value) -> bool {
+    pub(super) fn allows(&self, value: &Value) -> bool {
         let names: &[&str] = match value.kind() {
             ValueKind::Unknown(..) => return true,
             ValueKind::Null(_) => &["null"],

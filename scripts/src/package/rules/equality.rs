@@ -21,7 +21,7 @@ pub(super) enum Equality {
 }
 
 impl Equality {
-    pub const ALL: [(&str, Self); 5] = [
+    pub(super) const ALL: [(&str, Self); 5] = [
         ("case-insensitive", Self::CaseInsensitive),
         ("empty-is-absent", Self::EmptyIsAbsent),
         ("json", Self::Json),
@@ -29,17 +29,17 @@ impl Equality {
         ("unordered", Self::Unordered),
     ];
 
-    pub fn from_name(name: &str) -> Option<Self> {
+    pub(super) fn from_name(name: &str) -> Option<Self> {
         Self::ALL.iter().find(|(known, _)| *known == name).map(|(_, rule)| *rule)
     }
 
     /// On an array or object, such a rule applies to all strings inside.
-    pub fn compares_strings(self) -> bool {
+    pub(super) fn compares_strings(self) -> bool {
         matches!(self, Self::CaseInsensitive | Self::Json | Self::Timestamp)
     }
 
     /// Whether this rule alone makes two values equal.
-    pub fn equates(self, left: &Value, right: &Value) -> bool {
+    pub(super) fn equates(self, left: &Value, right: &Value) -> bool {
         let strings = left.as_str().zip(right.as_str());
         match self {
             Self::CaseInsensitive => strings.is_some_and(|(left, right)| left.to_lowercase() == right.to_lowercase()),
@@ -54,7 +54,7 @@ impl Equality {
     }
 
     /// A value that is the same for all strings that this rule equates. `None` if the rule does not apply to `text`.
-    pub fn normal_form(self, text: &str) -> Option<Value> {
+    pub(super) fn normal_form(self, text: &str) -> Option<Value> {
         match self {
             Self::CaseInsensitive => Some(Value::string(text.to_lowercase())),
             Self::Json => parse_json(text),

@@ -22,7 +22,7 @@ pub(super) struct ElementFeatures {
 }
 
 impl ElementFeatures {
-    pub fn new(test: Comparison, array: &Node<'_>, actual: &[Value], wanted: &[Value]) -> Self {
+    pub(super) fn new(test: Comparison, array: &Node<'_>, actual: &[Value], wanted: &[Value]) -> Self {
         let has_sets = actual.iter().chain(wanted).any(contains_set);
         let mut walk = FeatureCollector { test, has_sets, unrecorded: HashSet::new() };
         let element = array.child_with(&Key::Index(0), &[]);
@@ -40,7 +40,7 @@ impl ElementFeatures {
     }
 
     /// For each wanted element, the actual elements that may pass the test.
-    pub fn candidates(&self) -> Candidates {
+    pub(super) fn candidates(&self) -> Candidates {
         Candidates::new(self.patterns.iter().cloned(), self.subjects.iter().cloned())
     }
 }

@@ -39,12 +39,12 @@ impl Functions {
     }
 
     /// The calls whose results are missing.
-    pub fn missing(&self) -> Vec<Json> {
+    pub(crate) fn missing(&self) -> Vec<Json> {
         self.missing.borrow().values().cloned().collect()
     }
 
     /// Stores the results of the [missing](Self::missing) calls, in the same order.
-    pub fn resolve(&mut self, results: &[Value]) {
+    pub(crate) fn resolve(&mut self, results: &[Value]) {
         self.results.extend(self.missing.take().into_keys().zip(results.iter().cloned()));
     }
 }

@@ -22,16 +22,16 @@ pub(in crate::package) struct Rules {
 
 impl Rules {
     /// `properties` are the attributes that were read from these schemas.
-    pub fn new(props: Option<&Json>, outputs: &[Option<&Json>], properties: Vec<Property>) -> Self {
+    pub(crate) fn new(props: Option<&Json>, outputs: &[Option<&Json>], properties: Vec<Property>) -> Self {
         let outputs = outputs.iter().filter_map(|schema| schema.cloned()).collect();
         Self { props: props.cloned(), outputs, shape: Shape::Object(properties.into()) }
     }
 
-    pub fn shape(&self) -> &Shape {
+    pub(crate) fn shape(&self) -> &Shape {
         &self.shape
     }
 
-    pub fn root(&self) -> Node<'_> {
+    pub(crate) fn root(&self) -> Node<'_> {
         let (input, output) = (Cursor::from_documents(&self.props), Cursor::from_documents(&self.outputs));
         Node { declared: input.clone(), input, output, shape: Some(&self.shape), ..Node::default() }
     }
@@ -66,7 +66,7 @@ pub(in crate::package) struct Node<'s> {
 
 impl<'s> Node<'s> {
     /// The node of a child. Its values in `parents` choose among the branches of a union.
-    pub fn child(&self, key: &Key, parents: &[&Value]) -> Self {
+    pub(crate) fn child(&self, key: &Key, parents: &[&Value]) -> Self {
         self.child_with(key, &parents.iter().map(|parent| key.get_or_null(parent)).collect::<Vec<_>>())
     }
 
@@ -105,7 +105,7 @@ impl<'s> Node<'s> {
     }
 
     /// The node of a nested attribute, in an object or in the elements of a collection.
-    pub fn nested(&self, name: &str) -> Self {
+    pub(crate) fn nested(&self, name: &str) -> Self {
         match self.shape {
             Some(Shape::List(_)) => self.child(&Key::Index(0), &[]).nested(name),
             Some(Shape::Map(_)) => self.child(&Key::Field("".into()), &[]).nested(name),
@@ -153,12 +153,12 @@ impl<'s> Node<'s> {
     }
 
     /// The name of the function that generates the default.
-    pub fn default_function(&self) -> Option<&'s str> {
+    pub(crate) fn default_function(&self) -> Option<&'s str> {
         self.input.get(DEFAULT_FUNCTION).find_map(Json::as_str)
     }
 
     /// Whether the server chooses the value if the configuration has none.
-    pub fn is_server_chosen(&self) -> bool {
+    pub(crate) fn is_server_chosen(&self) -> bool {
         let is_mandatory = self
             .attribute
             .map_or_else(|| self.is_required && !self.allows_null(), |one| self.is_prop && one.is_required_in_config());
@@ -167,7 +167,7 @@ impl<'s> Node<'s> {
     }
 
     /// Whether `read` cannot return the value.
-    pub fn is_unreadable(&self) -> bool {
+    pub(crate) fn is_unreadable(&self) -> bool {
         self.flag(UNREADABLE)
     }
 
@@ -197,7 +197,7 @@ impl<'s> Node<'s> {
     }
 
     /// Whether every response must contain this output. If one does not, the stored value is the best there is.
-    pub fn is_required_output(&self) -> bool {
+    pub(crate) fn is_required_output(&self) -> bool {
         !self.is_prop && self.attribute.is_some_and(Property::is_required_in_config)
     }
 
@@ -217,7 +217,7 @@ impl<'s> Node<'s> {
     }
 
     /// Whether a plan may have a value here although the configuration has none.
-    pub fn is_computed(&self) -> bool {
+    pub(crate) fn is_computed(&self) -> bool {
         self.is_chosen_at_apply() || self.equality.contains(&Equality::EmptyIsAbsent)
     }
 

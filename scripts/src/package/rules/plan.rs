@@ -25,7 +25,7 @@ pub(in crate::package) struct Planner<'f> {
 impl Planner<'_> {
     /// `prior` includes the values that dynamic attributes cannot show. `stored` is the value that the host has at the
     /// same position, which belongs to another element if an array was reordered.
-    pub fn plan(self, node: &Node<'_>, stored: &Value, prior: &Value, config: &Value) -> Value {
+    pub(crate) fn plan(self, node: &Node<'_>, stored: &Value, prior: &Value, config: &Value) -> Value {
         if config.is_null() {
             return self.plan_omitted(node, stored, prior);
         }
@@ -92,7 +92,7 @@ impl Planner<'_> {
 
 impl Comparer<'_> {
     /// The attributes whose change replaces the object. A path ends at a collection, whose elements may come and go.
-    pub fn replacements(self, node: &Node<'_>, prior: &Value, config: &Value) -> Vec<Path> {
+    pub(crate) fn replacements(self, node: &Node<'_>, prior: &Value, config: &Value) -> Vec<Path> {
         if !self.replaces(node, prior, config) {
             return Vec::new();
         }

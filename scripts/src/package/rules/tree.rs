@@ -17,18 +17,18 @@ pub(in crate::package) enum Key {
 
 impl Key {
     /// The child at this position, or null.
-    pub fn get_or_null<'v>(&self, parent: &'v Value) -> &'v Value {
+    pub(crate) fn get_or_null<'v>(&self, parent: &'v Value) -> &'v Value {
         self.find(parent).unwrap_or(&ABSENT)
     }
 
-    pub fn find<'v>(&self, parent: &'v Value) -> Option<&'v Value> {
+    pub(crate) fn find<'v>(&self, parent: &'v Value) -> Option<&'v Value> {
         match self {
             Self::Field(name) => parent.as_entries()?.get(name),
             Self::Index(index) => parent.as_elements()?.get(*index),
         }
     }
 
-    pub fn step(&self) -> PathStep {
+    pub(crate) fn step(&self) -> PathStep {
         match self {
             Self::Field(name) => PathStep::Attribute(Arc::clone(name)),
             Self::Index(index) => PathStep::Index(i64::try_from(*index).unwrap_or(i64::MAX)),

@@ -20,7 +20,7 @@ pub(in crate::package) struct Mismatch {
 
 impl Mismatch {
     /// Prepends a step to the path.
-    pub fn with_parent(mut self, step: &str) -> Self {
+    pub(crate) fn with_parent(mut self, step: &str) -> Self {
         let gap = if self.place.is_empty() || self.place.starts_with('[') { "" } else { "." };
         self.place = format!("{step}{gap}{}", self.place);
         self

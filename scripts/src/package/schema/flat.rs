@@ -27,7 +27,7 @@ pub(super) struct Document<'d> {
 
 impl Document<'_> {
     /// `followed` lists the enclosing references.
-    pub fn flatten(
+    pub(super) fn flatten(
         &self,
         schema: &Json,
         followed: &[String],

@@ -38,22 +38,22 @@ pub(super) struct SchemaLocation<'f> {
 
 impl<'f> SchemaLocation<'f> {
     /// The location of a top-level field.
-    pub fn new(file: &'f str, member: &str) -> Self {
+    pub(super) fn new(file: &'f str, member: &str) -> Self {
         Self { file, path: member.to_owned() }
     }
 
     /// The location of a nested property.
-    pub fn property(&self, name: &str) -> Self {
+    pub(super) fn property(&self, name: &str) -> Self {
         Self { file: self.file, path: format!("{}.{name}", self.path) }
     }
 
     /// The location of a collection's elements.
-    pub fn elements(&self) -> Self {
+    pub(super) fn elements(&self) -> Self {
         Self { file: self.file, path: format!("{}[]", self.path) }
     }
 
     /// An error at this location.
-    pub fn error(&self, fault: SchemaErrorKind) -> TypedError {
+    pub(super) fn error(&self, fault: SchemaErrorKind) -> TypedError {
         TypedError::Schema { file: self.file.to_owned(), place: self.path.clone(), fault }
     }
 }

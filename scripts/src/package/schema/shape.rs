@@ -77,7 +77,7 @@ pub(in crate::package) struct SchemaMetadata {
 
 impl Property {
     /// The script's name for this property if it is sensitive, or else those of the sensitive properties inside it.
-    pub fn sensitive_names(&self) -> Vec<Arc<str>> {
+    pub(crate) fn sensitive_names(&self) -> Vec<Arc<str>> {
         let mut shape = &self.shape;
         while let Shape::List(element) | Shape::Map(element) = shape {
             shape = element;
@@ -90,34 +90,34 @@ impl Property {
     }
 
     /// Prefixes the Terraform name of a top-level property whose name is reserved.
-    pub fn prefix_in_terraform(&mut self, words: &str) {
+    pub(crate) fn prefix_in_terraform(&mut self, words: &str) {
         self.terraform = format!("{words}_{}", self.terraform.trim_start_matches('_')).into();
     }
 
     /// Prefixes the Pulumi name.
-    pub fn prefix_in_pulumi(&mut self, words: &str) {
+    pub(crate) fn prefix_in_pulumi(&mut self, words: &str) {
         self.pulumi = format!("{words}{}", pascal_case(&self.script)).into();
     }
 
     /// Whether the configuration must set the property.
-    pub fn is_required_in_config(&self) -> bool {
+    pub(crate) fn is_required_in_config(&self) -> bool {
         self.required && !self.nullable && self.facts.default.is_none()
     }
 
     /// Whether an omitted value is sent as null, because the schema requires the field.
-    pub fn is_null_if_absent(&self) -> bool {
+    pub(crate) fn is_null_if_absent(&self) -> bool {
         self.required && self.nullable
     }
 }
 
 impl Shape {
     /// An unconstrained dynamic value.
-    pub fn dynamic() -> Self {
+    pub(crate) fn dynamic() -> Self {
         Self::Dynamic { union_of: Vec::new() }
     }
 
     /// The type of its values.
-    pub fn ty(&self) -> Type {
+    pub(crate) fn ty(&self) -> Type {
         match self {
             Self::String => Type::String,
             Self::Bool => Type::Bool,
@@ -130,7 +130,7 @@ impl Shape {
     }
 
     /// The type without renamed fields, for use in a union.
-    pub fn verbatim_type(&self) -> Type {
+    pub(crate) fn verbatim_type(&self) -> Type {
         match self {
             Self::List(element) => Type::list(element.verbatim_type()),
             Self::Map(element) => Type::map(element.verbatim_type()),
@@ -141,12 +141,12 @@ impl Shape {
     }
 
     /// Whether any part is dynamic.
-    pub fn has_dynamic(&self) -> bool {
+    pub(crate) fn has_dynamic(&self) -> bool {
         self.any(&|shape| matches!(shape, Self::Dynamic { .. }))
     }
 
     /// Whether any part is an object with declared properties.
-    pub fn has_object(&self) -> bool {
+    pub(crate) fn has_object(&self) -> bool {
         self.any(&|shape| matches!(shape, Self::Object(_)))
     }
 
@@ -160,7 +160,7 @@ impl Shape {
     }
 
     /// Whether any part is sensitive.
-    pub fn has_sensitive(&self) -> bool {
+    pub(crate) fn has_sensitive(&self) -> bool {
         match self {
             Self::List(element) | Self::Map(element) => element.has_sensitive(),
             Self::Object(properties) => {
@@ -171,7 +171,7 @@ impl Shape {
     }
 
     /// The properties of an object, or of the objects that it holds.
-    pub fn properties(&self) -> Option<&Arc<[Property]>> {
+    pub(crate) fn properties(&self) -> Option<&Arc<[Property]>> {
         match self {
             Self::Object(properties) => Some(properties),
             Self::List(element) | Self::Map(element) => element.properties(),
@@ -180,7 +180,7 @@ impl Shape {
     }
 
     /// The type's name in messages, such as `a number`.
-    pub fn display_name(&self) -> &'static str {
+    pub(crate) fn display_name(&self) -> &'static str {
         match self {
             Self::String => "a string",
             Self::Bool => "a boolean",

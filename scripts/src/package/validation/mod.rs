@@ -37,7 +37,7 @@ pub(super) struct Violation {
 
 impl Violation {
     /// Converts to a diagnostic. Terraform only locates an attribute and its direct elements.
-    pub fn diagnostic(&self) -> Diagnostic {
+    pub(super) fn diagnostic(&self) -> Diagnostic {
         let what = match self.path.is_root() {
             true => "The configuration".to_owned(),
             false => format!("`{}`", self.path),
@@ -49,7 +49,7 @@ impl Violation {
 
 impl Checker {
     /// `properties` are those that were read from the schema.
-    pub fn new(schema: &Json, properties: &[Property], place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
+    pub(super) fn new(schema: &Json, properties: &[Property], place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
         let options = jsonschema::options().with_draft(jsonschema::Draft::Draft202012).should_validate_formats(true);
         let validator = options
             .should_ignore_unknown_formats(true)
@@ -59,7 +59,7 @@ impl Checker {
     }
 
     /// Validates a script's input, skipping constraints that depend on unknown values.
-    pub fn check(&self, value: &Value) -> Vec<Violation> {
+    pub(super) fn check(&self, value: &Value) -> Vec<Violation> {
         let nothing = Value::object::<&str>([]);
         let value = if value.is_null() { &nothing } else { value };
         let (instance, unknown) = values::to_json_with_unknowns(value, "");
@@ -96,7 +96,7 @@ pub(super) struct ValueChecker(Checker);
 
 impl ValueChecker {
     /// Wraps the schema as the only property of an object.
-    pub fn new(schema: &Json, place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
+    pub(super) fn new(schema: &Json, place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
         let mut whole = json!({ "type": "object", "properties": { VALUE: schema } });
         // References start from the root of the document.
         if let (Some(members), Some(inner)) = (whole.as_object_mut(), schema.as_object()) {
@@ -110,7 +110,7 @@ impl ValueChecker {
     }
 
     /// Returns the path and constraint of each violation.
-    pub fn check(&self, value: &Value) -> Vec<String> {
+    pub(super) fn check(&self, value: &Value) -> Vec<String> {
         let whole = Value::object([(VALUE, value.clone())]);
         let (instance, _) = values::to_json_with_unknowns(&whole, "");
         let said = self.0.validator.iter_errors(&instance).map(|error| {

@@ -39,7 +39,11 @@ pub(in crate::cli::build) struct NpmPackage {
 
 impl Dependencies {
     /// Downloads the dependencies for `target`, or for the local platform, into `folder`.
-    pub async fn download(staging: &Staging, target: Option<&Target>, folder: &Path) -> Result<Self, BuildError> {
+    pub(super) async fn download(
+        staging: &Staging,
+        target: Option<&Target>,
+        folder: &Path,
+    ) -> Result<Self, BuildError> {
         let download = tempfile::tempdir_in(&staging.temporary).map_err(failed_to("create a temporary folder"))?;
         fill_cache(staging, target, download.path()).await?;
         let mut dependencies = Self { folder: folder.to_owned(), packages: Vec::new() };
@@ -97,14 +101,14 @@ impl Dependencies {
     }
 
     /// Whether another platform may need other packages. npm selects native code through optional dependencies.
-    pub fn may_depend_on_platform(&self) -> bool {
+    pub(super) fn may_depend_on_platform(&self) -> bool {
         let mut optional =
             self.packages.iter().filter_map(|package| package.manifest["optionalDependencies"].as_object());
         optional.any(|dependencies| !dependencies.is_empty())
     }
 
     /// The `.npmrc` that makes Deno find the packages, whichever registries the consumer's own `.npmrc` selects.
-    pub fn npmrc(&self) -> String {
+    pub(super) fn npmrc(&self) -> String {
         let names = self.packages.iter().filter_map(|package| package.manifest["name"].as_str());
         let scopes: BTreeSet<String> = names.filter_map(|name| Some(format!("{}:", name.split_once('/')?.0))).collect();
         let line = |scope: String| format!("{scope}registry=https://{NPM_REGISTRY_HOST}/\n");
@@ -113,7 +117,7 @@ impl Dependencies {
         [String::new()].into_iter().chain(scopes).map(line).chain([setting]).collect()
     }
 
-    pub fn entries(&self, staging: &Staging) -> Result<Vec<Entry>, BuildError> {
+    pub(super) fn entries(&self, staging: &Staging) -> Result<Vec<Entry>, BuildError> {
         let entry = |file: PathBuf| {
             let path = self.folder.join(&file);
             staging.entry(&Path::new(BUNDLED_CACHE).join(file), Content::File(path.clone()), is_executable(&path))

@@ -21,7 +21,11 @@ pub(super) struct Bundle(BTreeMap<String, Vec<Entry>>);
 
 impl Bundle {
     /// Collects the files for `targets`, and makes `staging` a standalone release for the local platform.
-    pub async fn create(staging: &Staging, targets: &[Target], given_denos: &[Target]) -> Result<Self, BuildError> {
+    pub(super) async fn create(
+        staging: &Staging,
+        targets: &[Target],
+        given_denos: &[Target],
+    ) -> Result<Self, BuildError> {
         if let Some(unused) =
             given_denos.iter().map(platform).find(|given| !targets.iter().any(|target| platform(target) == *given))
         {
@@ -68,7 +72,7 @@ impl Bundle {
     }
 
     /// The entries for one platform's archive.
-    pub fn entries(&self, target: &Target) -> Vec<Entry> {
+    pub(super) fn entries(&self, target: &Target) -> Vec<Entry> {
         self.0.get(&platform(target)).cloned().unwrap_or_default()
     }
 }

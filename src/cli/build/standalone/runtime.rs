@@ -29,7 +29,7 @@ pub(super) struct LocalDeno {
 
 impl LocalDeno {
     /// Copies the executable into the staged release. Verification then fails if it needs files from its installation.
-    pub async fn stage(staging: &Staging) -> Result<Self, BuildError> {
+    pub(super) async fn stage(staging: &Staging) -> Result<Self, BuildError> {
         const TASK: &str = "locate the Deno executable";
         let json = output(command(&staging.deno, "eval", &staging.root).args(["--no-config", PROBE])).await;
         let deno: Self = serde_json::from_slice(&json.map_err(failed_to(TASK))?).map_err(failed_to(TASK))?;
@@ -39,12 +39,12 @@ impl LocalDeno {
         Ok(deno)
     }
 
-    pub fn runs_on(&self, target: &Target) -> bool {
+    pub(super) fn runs_on(&self, target: &Target) -> bool {
         self.os == target.system && self.arch == architecture(target)
     }
 
     /// The executable for `target`, downloaded into `folder` if necessary.
-    pub async fn for_target(&self, target: &Target, folder: &Path) -> Result<PathBuf, BuildError> {
+    pub(super) async fn for_target(&self, target: &Target, folder: &Path) -> Result<PathBuf, BuildError> {
         if self.runs_on(target) {
             return Ok(self.program.clone());
         }

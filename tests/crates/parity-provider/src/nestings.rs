@@ -54,7 +54,7 @@ macro_rules! resources {
             }
         )*
 
-        pub fn add(provider: ProviderBuilder) -> ProviderBuilder {
+        pub(crate) fn add(provider: ProviderBuilder) -> ProviderBuilder {
             provider.add_resource("parity_root", Echo::<Leaf>(PhantomData))
                 $(.add_resource(concat!("parity_", $name), Echo::<$model>(PhantomData)))*
         }

@@ -15,7 +15,7 @@ use crate::schema::parse_value;
 
 /// The directory, and this process's call count for each operation.
 #[derive(Default)]
-pub struct Cloud {
+pub(crate) struct Cloud {
     /// Without a directory nothing is stored, and reads return the prior state.
     folder: Option<PathBuf>,
     counters: Mutex<BTreeMap<String, usize>>,
@@ -24,12 +24,12 @@ pub struct Cloud {
 
 impl Cloud {
     /// A cloud in that folder.
-    pub fn new(folder: Option<PathBuf>) -> Self {
+    pub(crate) fn new(folder: Option<PathBuf>) -> Self {
         Self { folder, ..Self::default() }
     }
 
     /// Whether objects are stored.
-    pub fn is_persistent(&self) -> bool {
+    pub(crate) fn is_persistent(&self) -> bool {
         self.folder.is_some()
     }
 
@@ -37,7 +37,7 @@ impl Cloud {
     ///
     /// # Errors
     /// Its file cannot be read.
-    pub fn load(&self, type_name: &str, key: &str) -> Result<Option<Json>> {
+    pub(crate) fn load(&self, type_name: &str, key: &str) -> Result<Option<Json>> {
         let Some(file) = self.object_path(type_name, key) else { return Ok(None) };
         match fs::read(&file) {
             Ok(bytes) => serde_json::from_slice(&bytes).map(Some).with_context(|| file.display().to_string()),
@@ -50,7 +50,7 @@ impl Cloud {
     ///
     /// # Errors
     /// Its file cannot be written.
-    pub fn store(&self, type_name: &str, key: &str, object: &Json) -> Result<()> {
+    pub(crate) fn store(&self, type_name: &str, key: &str, object: &Json) -> Result<()> {
         let Some(file) = self.object_path(type_name, key) else { return Ok(()) };
         if let Some(folder) = file.parent() {
             fs::create_dir_all(folder)?;
@@ -59,14 +59,14 @@ impl Cloud {
     }
 
     /// Removes an object, if it is there.
-    pub fn remove(&self, type_name: &str, key: &str) {
+    pub(crate) fn remove(&self, type_name: &str, key: &str) {
         if let Some(file) = self.object_path(type_name, key) {
             let _ = fs::remove_file(file);
         }
     }
 
     /// The next number of a counter, from 1.
-    pub fn next_count(&self, name: &str) -> usize {
+    pub(crate) fn next_count(&self, name: &str) -> usize {
         let mut counters = self.counters.lock();
         let Some(folder) = &self.folder else {
             let counter = counters.entry(name.to_owned()).or_default();
@@ -81,7 +81,7 @@ impl Cloud {
     }
 
     /// The number of this call of an operation, from 1.
-    pub fn next_call_number(&self, operation: &str) -> usize {
+    pub(crate) fn next_call_number(&self, operation: &str) -> usize {
         let mut calls = self.calls.lock();
         let call = calls.entry(operation.to_owned()).or_default();
         *call += 1;
@@ -89,7 +89,7 @@ impl Cloud {
     }
 
     /// Whether a condition is met in that call for that object.
-    pub fn matches(&self, condition: &Condition, call: usize, object: &Value) -> bool {
+    pub(crate) fn matches(&self, condition: &Condition, call: usize, object: &Value) -> bool {
         let there = |name: &String| self.folder.as_ref().is_some_and(|folder| folder.join(name).exists());
         let equal = |(name, wanted): (&String, &Json)| {
             let Some(value) = object.attribute(name) else { return false };

@@ -48,7 +48,7 @@ impl ComputedAttributes {
 }
 
 /// A data source of the file.
-pub struct DataSource {
+pub(crate) struct DataSource {
     filled: ComputedAttributes,
     validate: Vec<Reply>,
     read: Vec<Reply>,
@@ -60,7 +60,7 @@ impl DataSource {
     ///
     /// # Errors
     /// The schema is invalid.
-    pub fn new(spec: DataSourceSpec, cloud: Arc<Cloud>) -> Result<Self> {
+    pub(crate) fn new(spec: DataSourceSpec, cloud: Arc<Cloud>) -> Result<Self> {
         Ok(Self { filled: ComputedAttributes::new(spec.schema)?, validate: spec.validate, read: spec.read, cloud })
     }
 }
@@ -91,7 +91,7 @@ impl ErasedDataSource for DataSource {
 }
 
 /// An ephemeral resource of the file.
-pub struct EphemeralResource {
+pub(crate) struct EphemeralResource {
     filled: ComputedAttributes,
     renew_after: Option<Duration>,
     open: Vec<Reply>,
@@ -105,7 +105,7 @@ impl EphemeralResource {
     ///
     /// # Errors
     /// The schema is invalid.
-    pub fn new(spec: EphemeralResourceSpec, cloud: Arc<Cloud>) -> Result<Self> {
+    pub(crate) fn new(spec: EphemeralResourceSpec, cloud: Arc<Cloud>) -> Result<Self> {
         let renew_after = spec.renew_after_ms.map(Duration::from_millis);
         let EphemeralResourceSpec { schema, open, renew, close, .. } = spec;
         Ok(Self { filled: ComputedAttributes::new(schema)?, renew_after, open, renew, close, cloud })
@@ -156,7 +156,7 @@ impl ErasedEphemeralResource for EphemeralResource {
 ///
 /// # Errors
 /// The signature is invalid.
-pub fn function(name: &str, spec: FunctionSpec, cloud: Arc<Cloud>) -> Result<Box<dyn ErasedFunction>> {
+pub(crate) fn function(name: &str, spec: FunctionSpec, cloud: Arc<Cloud>) -> Result<Box<dyn ErasedFunction>> {
     let parameters: Result<Vec<_>> = spec.parameters.iter().map(parameter).collect();
     let signature = FunctionSignature {
         parameters: parameters?,

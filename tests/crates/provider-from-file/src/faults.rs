@@ -14,7 +14,7 @@ use crate::cloud::Cloud;
 use crate::format::{Fault, FaultSpec};
 
 /// A layer that injects the configured faults.
-pub struct FaultLayer {
+pub(crate) struct FaultLayer {
     /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
     /// The configured faults.
@@ -22,7 +22,7 @@ pub struct FaultLayer {
 }
 
 /// The configured faults.
-pub struct Faults {
+pub(crate) struct Faults {
     /// The first fault whose condition matches is injected.
     pub specs: Vec<FaultSpec>,
     /// The cloud in which conditions are evaluated.
@@ -41,7 +41,7 @@ impl Faults {
     }
 
     /// The gRPC status to return for a procedure, given its name in either protocol.
-    pub fn status(&self, procedure: &str) -> Option<WireStatus> {
+    pub(crate) fn status(&self, procedure: &str) -> Option<WireStatus> {
         let procedure = match procedure {
             "GetSchema" => "GetProviderSchema",
             "PrepareProviderConfig" => "ValidateProviderConfig",
@@ -59,7 +59,7 @@ impl Faults {
 }
 
 /// Exits like a Go program that panics.
-pub fn panic(text: &str) -> ! {
+pub(crate) fn panic(text: &str) -> ! {
     eprintln!(
         "panic: {text}\n\ngoroutine 1 [running]:\nmain.crash()\n\tprovider/main.go:42 +0x1d\nmain.main()\n\tprovider/main.go:7 +0x25"
     );
@@ -91,7 +91,7 @@ impl Around for FaultLayer {
 }
 
 /// A layer that returns empty responses where configured.
-pub struct EmptyResponseLayer {
+pub(crate) struct EmptyResponseLayer {
     /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
     /// The configured faults.

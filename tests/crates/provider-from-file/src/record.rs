@@ -20,7 +20,7 @@ use serde_json::{Map, Value as Json, json};
 const MAX_STRING_BYTES: usize = 1000;
 
 /// The layer.
-pub struct RecordingLayer {
+pub(crate) struct RecordingLayer {
     /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
     /// The schema for decoding values.

@@ -12,13 +12,18 @@ use crate::format::{DiagnosticSpec, Reply, SeveritySpec};
 use crate::rules::{Scope, to_path};
 
 /// The first reply whose condition is met.
-pub fn select_reply<'r>(cloud: &Cloud, operation: &str, replies: &'r [Reply], object: &Value) -> Option<&'r Reply> {
+pub(crate) fn select_reply<'r>(
+    cloud: &Cloud,
+    operation: &str,
+    replies: &'r [Reply],
+    object: &Value,
+) -> Option<&'r Reply> {
     let call = cloud.next_call_number(operation);
     replies.iter().find(|reply| cloud.matches(&reply.when, call, object))
 }
 
 /// Returns the matching response after its delay.
-pub async fn await_reply<'r>(
+pub(crate) async fn await_reply<'r>(
     cloud: &Cloud,
     operation: &str,
     replies: &'r [Reply],
@@ -32,7 +37,7 @@ pub async fn await_reply<'r>(
 }
 
 /// The diagnostics of a response.
-pub fn reply_diagnostics(reply: Option<&Reply>) -> Diagnostics {
+pub(crate) fn reply_diagnostics(reply: Option<&Reply>) -> Diagnostics {
     reply.map(|reply| reply.diagnostics.iter().map(diagnostic).collect()).unwrap_or_default()
 }
 
@@ -52,7 +57,7 @@ fn diagnostic(spec: &DiagnosticSpec) -> Diagnostic {
 ///
 /// # Errors
 /// A key is reserved by the framework.
-pub fn set_private_data(reply: Option<&Reply>, private: &mut PrivateData) -> Result<()> {
+pub(crate) fn set_private_data(reply: Option<&Reply>, private: &mut PrivateData) -> Result<()> {
     for (key, value) in reply.into_iter().flat_map(|reply| &reply.private) {
         private.set(key, value)?;
     }
@@ -63,7 +68,7 @@ pub fn set_private_data(reply: Option<&Reply>, private: &mut PrivateData) -> Res
 ///
 /// # Errors
 /// A rule fails.
-pub fn apply_overrides(reply: Option<&Reply>, scope: &Scope<'_>, ty: &Type, mut state: Value) -> Result<Value> {
+pub(crate) fn apply_overrides(reply: Option<&Reply>, scope: &Scope<'_>, ty: &Type, mut state: Value) -> Result<Value> {
     for (name, rule) in reply.into_iter().flat_map(|reply| &reply.set) {
         let Some(ty) = ty.as_object().and_then(|object| object.attributes.get(name.as_str())) else {
             anyhow::bail!("a reply sets {name:?}, which the schema does not have");
@@ -75,6 +80,6 @@ pub fn apply_overrides(reply: Option<&Reply>, scope: &Scope<'_>, ty: &Type, mut 
 }
 
 /// Converts an error in the provider file to a diagnostic.
-pub fn error_diagnostic(error: &anyhow::Error) -> Diagnostic {
+pub(crate) fn error_diagnostic(error: &anyhow::Error) -> Diagnostic {
     Diagnostic::error("The provider's file is wrong", format!("{error:#}."))
 }

@@ -19,7 +19,7 @@ use crate::rules::{Scope, to_path};
 use crate::schema;
 
 /// A resource of the file.
-pub struct Resource {
+pub(crate) struct Resource {
     spec: Arc<ResourceSpec>,
     schema: Schema,
     ty: Type,
@@ -32,7 +32,7 @@ impl Resource {
     ///
     /// # Errors
     /// The schema is invalid.
-    pub fn new(spec: Arc<ResourceSpec>, cloud: Arc<Cloud>) -> Result<Self> {
+    pub(crate) fn new(spec: Arc<ResourceSpec>, cloud: Arc<Cloud>) -> Result<Self> {
         let schema = schema::schema(spec.version, &spec.schema)?;
         let identity = schema::identity(&spec.identity)?;
         Ok(Self { ty: schema.implied_type(), spec, schema, identity, cloud })

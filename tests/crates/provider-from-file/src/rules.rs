@@ -11,7 +11,7 @@ use crate::format::{AttributeSpec, BlockSpec, Rule};
 use crate::schema::parse_value;
 
 /// The data that rules can refer to.
-pub struct Scope<'s> {
+pub(crate) struct Scope<'s> {
     /// Counters.
     pub cloud: &'s Cloud,
     /// The object's private data.
@@ -25,7 +25,7 @@ impl Scope<'_> {
     ///
     /// # Errors
     /// The rule refers to a missing value or produces the wrong type.
-    pub fn evaluate(&self, rule: &Rule, ty: &Type, object: &Value) -> Result<Value> {
+    pub(crate) fn evaluate(&self, rule: &Rule, ty: &Type, object: &Value) -> Result<Value> {
         let found = match rule {
             Rule::Constant(json) => return parse_value(json, ty),
             Rule::Null => return Ok(Value::null(ty.clone())),
@@ -47,7 +47,7 @@ impl Scope<'_> {
     ///
     /// # Errors
     /// An attribute is missing or is not a string, number or boolean.
-    pub fn interpolate(&self, text: &str, object: &Value) -> Result<String> {
+    pub(crate) fn interpolate(&self, text: &str, object: &Value) -> Result<String> {
         let mut done = String::new();
         let mut rest = text;
         while let Some((before, after)) = rest.split_once('{') {
@@ -70,7 +70,7 @@ impl Scope<'_> {
     ///
     /// # Errors
     /// A rule fails. The error names the attribute.
-    pub fn compute_unknowns(&self, spec: &BlockSpec, block: &Block, object: &Value) -> Result<Value> {
+    pub(crate) fn compute_unknowns(&self, spec: &BlockSpec, block: &Block, object: &Value) -> Result<Value> {
         if object.as_entries().is_none() {
             return Ok(object.clone());
         }
@@ -141,7 +141,7 @@ fn map_items(items: &[Value], change: &dyn Fn(&Value) -> Result<Value>) -> Resul
 }
 
 /// Converts to a framework path.
-pub fn to_path(steps: &[crate::format::Step]) -> denobridge_core::cty::Path {
+pub(crate) fn to_path(steps: &[crate::format::Step]) -> denobridge_core::cty::Path {
     use crate::format::Step;
     steps
         .iter()

@@ -14,7 +14,7 @@ use crate::format::{AttributeSpec, BlockSpec, IdentityPart, NestedBlockSpec, Nes
 ///
 /// # Errors
 /// A type, default or attribute is invalid. The error names it.
-pub fn schema(version: i64, spec: &BlockSpec) -> Result<Schema> {
+pub(crate) fn schema(version: i64, spec: &BlockSpec) -> Result<Schema> {
     Ok(SchemaDefinition { version, root: block(spec)? }.build())
 }
 
@@ -22,7 +22,7 @@ pub fn schema(version: i64, spec: &BlockSpec) -> Result<Schema> {
 ///
 /// # Errors
 /// A type is invalid.
-pub fn parse_type(json: &Json) -> Result<Type> {
+pub(crate) fn parse_type(json: &Json) -> Result<Type> {
     type_json::decode(json.to_string().as_bytes()).with_context(|| format!("{json} is no type"))
 }
 
@@ -30,7 +30,7 @@ pub fn parse_type(json: &Json) -> Result<Type> {
 ///
 /// # Errors
 /// The JSON is not a value of the type.
-pub fn parse_value(value: &Json, ty: &Type) -> Result<Value> {
+pub(crate) fn parse_value(value: &Json, ty: &Type) -> Result<Value> {
     if ty.has_dynamic() {
         let given = json::from_json(value, &json::implied_type(value))?;
         return convert::convert(&given, ty).with_context(|| format!("{value} is not {ty}"));
@@ -42,7 +42,7 @@ pub fn parse_value(value: &Json, ty: &Type) -> Result<Value> {
 ///
 /// # Errors
 /// A type is invalid.
-pub fn identity(parts: &std::collections::BTreeMap<String, IdentityPart>) -> Result<Option<IdentitySchema>> {
+pub(crate) fn identity(parts: &std::collections::BTreeMap<String, IdentityPart>) -> Result<Option<IdentitySchema>> {
     let mut attributes = Vec::new();
     for (name, part) in parts {
         attributes.push(IdentityAttribute {
@@ -115,7 +115,7 @@ fn markdown(text: &str) -> Description {
 }
 
 /// The nesting mode.
-pub fn nesting(spec: NestingSpec) -> Nesting {
+pub(crate) fn nesting(spec: NestingSpec) -> Nesting {
     match spec {
         NestingSpec::Single => Nesting::Single,
         NestingSpec::Group => Nesting::Group,

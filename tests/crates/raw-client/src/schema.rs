@@ -7,12 +7,12 @@ use denobridge_terraform::proto::tfplugin6::schema::{Attribute, Block, NestedBlo
 use denobridge_terraform::proto::tfplugin6::{ResourceIdentitySchema, Schema};
 
 /// The type of a component's values.
-pub fn schema_type(schema: &Schema) -> Type {
+pub(crate) fn schema_type(schema: &Schema) -> Type {
     block_type(schema.block.as_ref().unwrap())
 }
 
 /// The type of a resource's identities.
-pub fn identity_type(schema: &ResourceIdentitySchema) -> Type {
+pub(crate) fn identity_type(schema: &ResourceIdentitySchema) -> Type {
     Type::object(
         schema.identity_attributes.iter().map(|attribute| (attribute.name.as_str(), parse_type(&attribute.r#type))),
     )

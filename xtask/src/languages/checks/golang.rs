@@ -10,7 +10,7 @@ use crate::languages::packages::Package;
 use crate::languages::{Language, Workspace};
 use crate::process;
 
-pub fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub(crate) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     println!("checking Go …");
     let mut errors = Errors::new();
     for package in packages {
@@ -27,7 +27,7 @@ pub fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Pa
 }
 
 /// Copies the versions and checksums from `tests/languages/go/`, because the generated module has neither.
-pub fn pin(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
+pub(crate) fn pin(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
     let pinned = workshop.project.path("tests/languages/go");
     let read =
         |path: &Path| std::fs::read_to_string(path).with_context(|| format!("failed to read {}", path.display()));
@@ -41,7 +41,7 @@ pub fn pin(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
 }
 
 /// The module path of an SDK.
-pub fn module_name(folder: &Path) -> Result<String> {
+pub(crate) fn module_name(folder: &Path) -> Result<String> {
     let file = folder.join("go.mod");
     let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {}", file.display()))?;
     let name = text.lines().find_map(|line| line.strip_prefix("module "));

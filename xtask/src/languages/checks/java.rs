@@ -11,7 +11,7 @@ use crate::languages::packages::Package;
 use crate::languages::{Language, Workspace};
 use crate::process;
 
-pub fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub(super) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     let Some(compiler) = process::find_on_path("javac") else {
         println!("no Java compiler on PATH; skipping the check of the Java SDKs");
         return Ok(Errors::new());

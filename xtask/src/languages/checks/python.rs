@@ -11,9 +11,9 @@ use crate::languages::packages::Package;
 use crate::process;
 
 /// The path of pyright in the npm installation.
-pub const CHECKER: &str = "pyright/index.js";
+pub(crate) const CHECKER: &str = "pyright/index.js";
 
-pub fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub(crate) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     println!("checking Python …");
     let mut errors = Errors::new();
     let folders: Vec<String> = packages.map(|package| format!("sdks/{}/python", package.name)).collect();
@@ -34,7 +34,7 @@ fn is_generator_error(path: &Path, error: &str) -> bool {
 }
 
 /// The errors that pyright finds in a folder, each with its file.
-pub fn pyright(workshop: &Workspace<'_>, folder: &Path, configuration: &Value) -> Result<Vec<(String, String)>> {
+pub(crate) fn pyright(workshop: &Workspace<'_>, folder: &Path, configuration: &Value) -> Result<Vec<(String, String)>> {
     let file = folder.join("pyrightconfig.json");
     std::fs::write(&file, configuration.to_string()).context("failed to write the pyright configuration")?;
     let mut check = workshop.environment.node(CHECKER)?;

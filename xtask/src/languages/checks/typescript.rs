@@ -9,9 +9,9 @@ use crate::languages::packages::Package;
 use crate::process;
 
 /// The path of the compiler in the npm installation.
-pub const COMPILER: &str = "typescript/bin/tsc";
+pub(crate) const COMPILER: &str = "typescript/bin/tsc";
 
-pub fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub(crate) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     println!("checking TypeScript …");
     let files: Vec<String> = packages.map(|package| format!("sdks/{}/nodejs/**/*.ts", package.name)).collect();
     // The compiler options of a generated SDK that affect errors.

@@ -107,7 +107,7 @@ impl TypedResource {
     }
 
     /// The attributes of a listed object, and its values that do not match the schema.
-    pub fn convert_listed(&self, generic: &Value) -> (Value, Vec<Mismatch>) {
+    pub(crate) fn convert_listed(&self, generic: &Value) -> (Value, Vec<Mismatch>) {
         let left_out = self.component.layout.missing_props(part(generic, "props"));
         (
             self.convert_generic(generic),

@@ -19,10 +19,10 @@ use nix::unistd::Pid;
 use serde_json::{Map, Value as Json, json};
 
 /// The program.
-pub const FAKE_PROGRAM: &str = env!("CARGO_BIN_EXE_fake-integration");
+pub(crate) const FAKE_PROGRAM: &str = env!("CARGO_BIN_EXE_fake-integration");
 
 /// A fake integration with a folder of its own.
-pub struct FakeIntegration {
+pub(crate) struct FakeIntegration {
     folder: tempfile::TempDir,
     pub log: Arc<Log>,
     pub integration: Integration,
@@ -31,7 +31,7 @@ pub struct FakeIntegration {
 
 impl FakeIntegration {
     /// One that behaves so (see `src/main.rs`), with a time limit that no test should reach.
-    pub fn new(on: Json) -> Self {
+    pub(crate) fn new(on: Json) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let record = folder.path().join("record");
         let behaviour = json!({"record": record, "on": on});
@@ -42,12 +42,12 @@ impl FakeIntegration {
     }
 
     /// With this time limit for its calls.
-    pub fn with_timeout(mut self, milliseconds: u64) -> Self {
+    pub(crate) fn with_timeout(mut self, milliseconds: u64) -> Self {
         self.integration.timeout = Duration::from_millis(milliseconds);
         self
     }
 
-    pub fn client(&self) -> Arc<Client> {
+    pub(crate) fn client(&self) -> Arc<Client> {
         let integration = Arc::new(self.integration.clone());
         Client::new(
             integration,
@@ -58,36 +58,36 @@ impl FakeIntegration {
         )
     }
 
-    pub fn record_path(&self) -> PathBuf {
+    pub(crate) fn record_path(&self) -> PathBuf {
         self.folder.path().join("record")
     }
 
     /// What its processes have read, with a line for the start of each.
-    pub fn received(&self) -> Vec<Json> {
+    pub(crate) fn received(&self) -> Vec<Json> {
         let text = std::fs::read_to_string(self.record_path()).unwrap_or_default();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
     /// The methods that were called, and `started` for each process.
-    pub fn methods(&self) -> Vec<String> {
+    pub(crate) fn methods(&self) -> Vec<String> {
         let of = |line: Json| line["method"].as_str().unwrap_or("started").to_owned();
         self.received().into_iter().map(of).collect()
     }
 
     /// The numbers of its processes.
-    pub fn process_ids(&self) -> Vec<i32> {
+    pub(crate) fn process_ids(&self) -> Vec<i32> {
         let number = |line: Json| line["started"].as_i64().and_then(|number| i32::try_from(number).ok());
         self.received().into_iter().filter_map(number).collect()
     }
 }
 
 /// Whether any member of the group lives.
-pub fn is_group_alive(group: i32) -> bool {
+pub(crate) fn is_group_alive(group: i32) -> bool {
     killpg(Pid::from_raw(group), None).is_ok()
 }
 
 /// Waits until it is true, for a minute at most.
-pub async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
+pub(crate) async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
     for _ in 0..6000 {
         if is_true() {
             return;
@@ -97,12 +97,12 @@ pub async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
     panic!("not after a minute: {what}");
 }
 
-pub fn integration(program: Program, directory: &Path) -> Integration {
+pub(crate) fn integration(program: Program, directory: &Path) -> Integration {
     let settings = Map::from_iter([("strict".to_owned(), Json::Bool(true))]);
     Integration { timeout: Duration::from_secs(30), settings, ..Integration::new("fake", program, directory) }
 }
 
-pub fn initialize_params() -> Initialize {
+pub(crate) fn initialize_params() -> Initialize {
     Initialize {
         core_version: "0.1.0".into(),
         protocol_version: PROTOCOL_VERSION,
@@ -125,7 +125,7 @@ pub fn initialize_params() -> Initialize {
 }
 
 /// Starts programs in a group of their own.
-pub struct TestLauncher;
+pub(crate) struct TestLauncher;
 
 impl Launcher for TestLauncher {
     fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<Launched>> {
@@ -157,18 +157,18 @@ impl Drop for Group {
 
 /// What was logged.
 #[derive(Default)]
-pub struct Log(Mutex<Vec<(LogLevel, String)>>);
+pub(crate) struct Log(Mutex<Vec<(LogLevel, String)>>);
 
 impl Log {
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         self.0.lock().unwrap().iter().map(|(_, line)| line.clone()).collect()
     }
 
-    pub fn contains(&self, text: &str) -> bool {
+    pub(crate) fn contains(&self, text: &str) -> bool {
         self.lines().iter().any(|line| line.contains(text))
     }
 
-    pub fn lines_at(&self, level: LogLevel) -> Vec<String> {
+    pub(crate) fn lines_at(&self, level: LogLevel) -> Vec<String> {
         self.0.lock().unwrap().iter().filter(|(of, _)| *of == level).map(|(_, line)| line.clone()).collect()
     }
 }

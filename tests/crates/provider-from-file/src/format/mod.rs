@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-pub use replies::{Condition, DiagnosticSpec, Fault, FaultSpec, FunctionReply, Reply, Rule, SeveritySpec, Step};
-pub use schema::{AttributeSpec, BlockSpec, NestedBlockSpec, NestingSpec};
+pub(crate) use replies::{Condition, DiagnosticSpec, Fault, FaultSpec, FunctionReply, Reply, Rule, SeveritySpec, Step};
+pub(crate) use schema::{AttributeSpec, BlockSpec, NestedBlockSpec, NestingSpec};
 
 /// A provider.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ProviderFile {
+pub(crate) struct ProviderFile {
     /// The plugin protocol version: 5 or 6.
     #[serde(default = "default_protocol")]
     pub protocol: u8,
@@ -55,7 +55,7 @@ fn default_protocol() -> u8 {
 /// A managed resource.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ResourceSpec {
+pub(crate) struct ResourceSpec {
     /// The schema version.
     #[serde(default)]
     pub version: i64,
@@ -103,7 +103,7 @@ pub struct ResourceSpec {
 /// An identity attribute.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct IdentityPart {
+pub(crate) struct IdentityPart {
     /// Its type, as Terraform writes types in JSON.
     #[serde(rename = "type")]
     pub ty: serde_json::Value,
@@ -115,7 +115,7 @@ pub struct IdentityPart {
 /// A state upgrade from one version to the next.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct UpgradeSpec {
+pub(crate) struct UpgradeSpec {
     /// The expected stored state. A mismatch is an error that shows both, which detects state reconstructed from other
     /// sources.
     pub expect: Option<serde_json::Value>,
@@ -133,7 +133,7 @@ pub struct UpgradeSpec {
 /// A data source.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct DataSourceSpec {
+pub(crate) struct DataSourceSpec {
     /// Attributes and blocks.
     #[serde(default)]
     pub schema: BlockSpec,
@@ -148,7 +148,7 @@ pub struct DataSourceSpec {
 /// An ephemeral resource.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct EphemeralResourceSpec {
+pub(crate) struct EphemeralResourceSpec {
     /// Attributes and blocks.
     #[serde(default)]
     pub schema: BlockSpec,
@@ -168,7 +168,7 @@ pub struct EphemeralResourceSpec {
 /// A function.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct FunctionSpec {
+pub(crate) struct FunctionSpec {
     /// Its parameters in order.
     #[serde(default)]
     pub parameters: Vec<ParameterSpec>,
@@ -189,7 +189,7 @@ pub struct FunctionSpec {
 /// A parameter of a function.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ParameterSpec {
+pub(crate) struct ParameterSpec {
     /// Its name.
     pub name: String,
     /// Its type, as Terraform writes types in JSON.

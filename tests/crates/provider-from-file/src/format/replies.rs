@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 /// The source of a value.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Rule {
+pub(crate) enum Rule {
     /// A constant.
     Constant(Json),
     /// Another attribute of the same object, or else of the resource.
@@ -28,7 +28,7 @@ pub enum Rule {
 /// The condition of a response or fault. All specified fields must match.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Condition {
+pub(crate) struct Condition {
     /// There is a file of that name in the cloud's folder.
     pub file: Option<String>,
     /// There is no file of that name in the cloud's folder.
@@ -43,7 +43,7 @@ pub struct Condition {
 /// A configured response. The first match is used; without one, the operation runs normally.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Reply {
+pub(crate) struct Reply {
     /// The condition. Defaults to always.
     #[serde(default)]
     pub when: Condition,
@@ -73,7 +73,7 @@ pub struct Reply {
 /// A diagnostic.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct DiagnosticSpec {
+pub(crate) struct DiagnosticSpec {
     /// The severity.
     pub severity: SeveritySpec,
     /// The summary.
@@ -89,7 +89,7 @@ pub struct DiagnosticSpec {
 /// The severity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum SeveritySpec {
+pub(crate) enum SeveritySpec {
     /// An error.
     Error,
     /// A warning.
@@ -99,7 +99,7 @@ pub enum SeveritySpec {
 /// A step of a path: `{"attribute": "disk"}`, `{"index": 0}` or `{"key": "a"}`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Step {
+pub(crate) enum Step {
     /// An attribute or block.
     Attribute(String),
     /// An element of a list.
@@ -111,7 +111,7 @@ pub enum Step {
 /// A configured function error.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct FunctionReply {
+pub(crate) struct FunctionReply {
     /// The condition. `attributes` refers to parameters.
     #[serde(default)]
     pub when: Condition,
@@ -124,7 +124,7 @@ pub struct FunctionReply {
 /// A process or transport fault and its condition.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct FaultSpec {
+pub(crate) struct FaultSpec {
     /// The procedure as protocol 6 spells it, such as `ReadResource`.
     pub procedure: String,
     /// The condition. `attributes` is not supported here.
@@ -137,7 +137,7 @@ pub struct FaultSpec {
 /// The kind of fault.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Fault {
+pub(crate) enum Fault {
     /// Exit like a Go program that panics with this message.
     Panic(String),
     /// Exit with this code.

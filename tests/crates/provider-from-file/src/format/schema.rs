@@ -10,7 +10,7 @@ use super::Rule;
 /// Attributes and blocks.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct BlockSpec {
+pub(crate) struct BlockSpec {
     /// Attributes by name.
     #[serde(default)]
     pub attributes: BTreeMap<String, AttributeSpec>,
@@ -27,7 +27,7 @@ pub struct BlockSpec {
 /// An attribute. Without any of `required`, `optional` and `computed` it is optional.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct AttributeSpec {
+pub(crate) struct AttributeSpec {
     /// Its type as Terraform writes types in JSON, such as `"string"` or `["list", ["object", {"a": "number"}]]`.
     #[serde(rename = "type")]
     pub ty: Option<Json>,
@@ -71,7 +71,7 @@ pub struct AttributeSpec {
 /// Nested attributes.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct NestedAttributes {
+pub(crate) struct NestedAttributes {
     /// The nesting mode; never `group`.
     pub nesting: NestingSpec,
     /// The attributes by name.
@@ -81,7 +81,7 @@ pub struct NestedAttributes {
 /// A nested block.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct NestedBlockSpec {
+pub(crate) struct NestedBlockSpec {
     /// The nesting mode.
     pub nesting: NestingSpec,
     /// The schema of each block.
@@ -98,7 +98,7 @@ pub struct NestedBlockSpec {
 /// The nesting mode.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum NestingSpec {
+pub(crate) enum NestingSpec {
     /// One or none.
     Single,
     /// Always one.

@@ -12,11 +12,11 @@ use crate::bridged_schema::schema;
 
 /// The identities in requests, by procedure.
 #[derive(Default)]
-pub struct IdentityLog(Mutex<Vec<(&'static str, Json)>>);
+pub(crate) struct IdentityLog(Mutex<Vec<(&'static str, Json)>>);
 
 impl IdentityLog {
     /// Notes down the one in a request, if there is one.
-    pub fn record(&self, procedure: &'static str, given: Option<DynamicValue>) -> Option<DynamicValue> {
+    pub(crate) fn record(&self, procedure: &'static str, given: Option<DynamicValue>) -> Option<DynamicValue> {
         let identity = given?;
         let value = identity.decode(&schema().identities["acme_record"].implied_type()).expect("conforms");
         self.0.lock().expect("lock").push((procedure, value_to_json(&value)));
@@ -24,12 +24,12 @@ impl IdentityLog {
     }
 
     /// Those since the last time.
-    pub fn take(&self) -> Vec<(&'static str, Json)> {
+    pub(crate) fn take(&self) -> Vec<(&'static str, Json)> {
         std::mem::take(&mut *self.0.lock().expect("lock"))
     }
 
     /// The identity that an object will have: the one that it has, else one that is not known yet.
-    pub fn planned_identity(
+    pub(crate) fn planned_identity(
         &self,
         prior: Option<DynamicValue>,
         type_name: &str,
@@ -42,17 +42,17 @@ impl IdentityLog {
 }
 
 /// The identity of a record.
-pub fn identity(key: Value) -> DynamicValue {
+pub(crate) fn identity(key: Value) -> DynamicValue {
     Value::object([("zone_name", Value::string("z")), ("key", key)]).into()
 }
 
 /// The identity of an object, if it is a record.
-pub fn object_identity(type_name: &str, object: &Value) -> Option<DynamicValue> {
+pub(crate) fn object_identity(type_name: &str, object: &Value) -> Option<DynamicValue> {
     (type_name == "acme_record").then(|| identity(object.attribute("key").cloned().expect("a key")))
 }
 
 /// An identity of version 0, which had another name for the key, in its current form.
-pub fn upgrade_identity(request: &UpgradeResourceIdentityRequest) -> UpgradeResourceIdentityResponse {
+pub(crate) fn upgrade_identity(request: &UpgradeResourceIdentityRequest) -> UpgradeResourceIdentityResponse {
     assert_eq!(request.version, 0);
     let stored: Json = serde_json::from_slice(&request.raw_identity.json).expect("JSON");
     let key = Value::string(stored["record_key"].as_str().expect("a key"));

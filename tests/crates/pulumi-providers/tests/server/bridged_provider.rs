@@ -20,7 +20,7 @@ use crate::bridged_schema::schema;
 
 /// The provider, and what it was asked.
 #[derive(Default)]
-pub struct Acme {
+pub(crate) struct Acme {
     pub asked: Mutex<Vec<RecordedRequest>>,
     /// What a read finds; without it, what the state says.
     pub found: Mutex<Option<Value>>,
@@ -29,7 +29,7 @@ pub struct Acme {
 
 /// One request.
 #[derive(Clone, Debug)]
-pub struct RecordedRequest {
+pub(crate) struct RecordedRequest {
     pub procedure: &'static str,
     pub prior: Json,
     pub config: Json,
@@ -60,18 +60,18 @@ impl Acme {
     }
 
     /// The latest request of that kind.
-    pub fn last(&self, procedure: &str) -> RecordedRequest {
+    pub(crate) fn last(&self, procedure: &str) -> RecordedRequest {
         let asked = self.asked.lock().expect("lock");
         asked.iter().rev().find(|asked| asked.procedure == procedure).expect("was asked").clone()
     }
 
-    pub fn count(&self, procedure: &str) -> usize {
+    pub(crate) fn count(&self, procedure: &str) -> usize {
         self.asked.lock().expect("lock").iter().filter(|asked| asked.procedure == procedure).count()
     }
 }
 
 /// A value as JSON, with what is not known as a text.
-pub fn value_to_json(value: &Value) -> Json {
+pub(crate) fn value_to_json(value: &Value) -> Json {
     match value.kind() {
         ValueKind::Unknown(..) => "(unknown)".into(),
         ValueKind::Object(entries) | ValueKind::Map(_, entries) => {
@@ -398,7 +398,7 @@ impl Provider for Acme {
 }
 
 /// Where the package comes from.
-pub struct BridgedSource(pub Arc<Acme>);
+pub(crate) struct BridgedSource(pub Arc<Acme>);
 
 #[async_trait]
 impl PackageSource for BridgedSource {

@@ -6,7 +6,7 @@ use denobridge_core::schema::{
     NestedBlock, Nesting, ProviderSchema, Schema,
 };
 
-pub fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
+pub(crate) fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
     let mut attribute = Attribute::new(name, ty);
     attribute.required = flags.contains('r');
     attribute.optional = flags.contains('o');
@@ -16,12 +16,12 @@ pub fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
     attribute
 }
 
-pub fn block(name: &str, nesting: Nesting, max_items: u64, attributes: Vec<Attribute>) -> NestedBlock {
+pub(crate) fn block(name: &str, nesting: Nesting, max_items: u64, attributes: Vec<Attribute>) -> NestedBlock {
     let block = Block { attributes, ..Block::default() };
     NestedBlock { name: name.into(), nesting, block, min_items: 0, max_items }
 }
 
-pub fn build_schema(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> Schema {
+pub(crate) fn build_schema(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> Schema {
     Schema { version: 0, block: Block { attributes, blocks, ..Block::default() } }
 }
 
@@ -68,7 +68,7 @@ fn function(parameters: Vec<FunctionParameter>, variadic: Option<FunctionParamet
 }
 
 /// All of it.
-pub fn schema() -> ProviderSchema {
+pub(crate) fn schema() -> ProviderSchema {
     let nested = Type::object([("inner_text", Type::String), ("flag", Type::Bool)]);
     let settings = vec![
         attribute("end_point", Type::String, "r"),

@@ -12,28 +12,28 @@ use crate::support::{TestServer, UNKNOWN, error_detail, object, struct_to_json};
 
 /// A resource in the stack's state.
 #[derive(Clone, Debug)]
-pub struct StoredResource {
+pub(crate) struct StoredResource {
     pub urn: String,
     pub inputs: Json,
     pub outputs: Struct,
 }
 
 impl StoredResource {
-    pub fn output(&self, name: &str) -> Json {
+    pub(crate) fn output(&self, name: &str) -> Json {
         struct_to_json(&self.outputs)[name].clone()
     }
 
     /// The state after a partial failure: the old inputs and the returned outputs.
-    pub fn after_failure(&self, failure: &Status) -> Self {
+    pub(crate) fn after_failure(&self, failure: &Status) -> Self {
         Self { outputs: error_detail::<ErrorResourceInitFailed>(failure).properties.unwrap(), ..self.clone() }
     }
 
     /// The same state under an alias.
-    pub fn with_alias(&self, name: &str) -> Self {
+    pub(crate) fn with_alias(&self, name: &str) -> Self {
         Self { outputs: self.outputs.clone(), ..Self::new(name, self.inputs.clone()) }
     }
 
-    pub fn new(name: &str, inputs: Json) -> Self {
+    pub(crate) fn new(name: &str, inputs: Json) -> Self {
         Self {
             urn: format!("urn:pulumi:dev::project::sdk:index/thing:Thing::{name}"),
             inputs,
@@ -43,27 +43,27 @@ impl StoredResource {
 }
 
 /// One plugin process of one deployment.
-pub struct PluginRun(pub TestServer);
+pub(crate) struct PluginRun(pub TestServer);
 
 impl SdkProvider {
-    pub async fn start_run(&self) -> PluginRun {
+    pub(crate) async fn start_run(&self) -> PluginRun {
         PluginRun(TestServer::serve(Arc::new(self.clone())).await)
     }
 
     /// Another provider instance in the same deployment.
-    pub async fn start_peer_run(&self, other: &PluginRun) -> PluginRun {
+    pub(crate) async fn start_peer_run(&self, other: &PluginRun) -> PluginRun {
         PluginRun(other.0.serve_peer(Arc::new(self.clone())).await)
     }
 
     /// Creates a resource in a deployment of its own.
-    pub async fn deploy(&self, name: &str, inputs: Json) -> StoredResource {
+    pub(crate) async fn deploy(&self, name: &str, inputs: Json) -> StoredResource {
         self.start_run().await.create(&StoredResource::new(name, inputs), 0.0).await.unwrap()
     }
 }
 
 impl PluginRun {
     /// Returns the checked inputs. A resource without outputs is new.
-    pub async fn check(&mut self, stored: &StoredResource, inputs: &Json) -> Json {
+    pub(crate) async fn check(&mut self, stored: &StoredResource, inputs: &Json) -> Json {
         let request = CheckRequest {
             urn: stored.urn.clone(),
             olds: (stored.outputs != Struct::default()).then(|| object(stored.inputs.clone())),
@@ -76,7 +76,7 @@ impl PluginRun {
         struct_to_json(&response.inputs.unwrap())
     }
 
-    pub async fn diff(&mut self, stored: &StoredResource, inputs: Json, ignored: &[&str]) -> DiffResponse {
+    pub(crate) async fn diff(&mut self, stored: &StoredResource, inputs: Json, ignored: &[&str]) -> DiffResponse {
         let request = DiffRequest {
             urn: stored.urn.clone(),
             olds: Some(stored.outputs.clone()),
@@ -89,7 +89,7 @@ impl PluginRun {
     }
 
     /// Check and Diff, followed by the second Check of a replacement.
-    pub async fn register(&mut self, stored: &StoredResource, inputs: &Json) -> DiffResponse {
+    pub(crate) async fn register(&mut self, stored: &StoredResource, inputs: &Json) -> DiffResponse {
         let checked = self.check(stored, inputs).await;
         let diff = self.diff(stored, checked, &[]).await;
         if !diff.replaces.is_empty() {
@@ -99,13 +99,13 @@ impl PluginRun {
     }
 
     /// Whether the engine would delete a resource whose `zone` depends on the resource being replaced.
-    pub async fn probe_deletes(&mut self, stored: &StoredResource) -> bool {
+    pub(crate) async fn probe_deletes(&mut self, stored: &StoredResource) -> bool {
         let mut inputs = stored.inputs.clone();
         inputs["zone"] = UNKNOWN.into();
         !self.diff(stored, inputs, &[]).await.replaces.is_empty()
     }
 
-    pub async fn create(&mut self, new: &StoredResource, timeout: f64) -> Result<StoredResource, Status> {
+    pub(crate) async fn create(&mut self, new: &StoredResource, timeout: f64) -> Result<StoredResource, Status> {
         let properties = Some(object(new.inputs.clone()));
         let request = CreateRequest { urn: new.urn.clone(), properties, timeout, ..Default::default() };
         Ok(StoredResource {
@@ -114,7 +114,7 @@ impl PluginRun {
         })
     }
 
-    pub async fn update(&mut self, stored: &StoredResource, inputs: &Json) -> Result<StoredResource, Status> {
+    pub(crate) async fn update(&mut self, stored: &StoredResource, inputs: &Json) -> Result<StoredResource, Status> {
         let request = UpdateRequest {
             urn: stored.urn.clone(),
             olds: Some(stored.outputs.clone()),
@@ -127,7 +127,7 @@ impl PluginRun {
     }
 
     /// Refreshes a resource, or imports `id` if the resource is new.
-    pub async fn read(&mut self, stored: &StoredResource, id: &str) -> StoredResource {
+    pub(crate) async fn read(&mut self, stored: &StoredResource, id: &str) -> StoredResource {
         let (properties, inputs) = (Some(stored.outputs.clone()), Some(object(stored.inputs.clone())));
         let request =
             ReadRequest { urn: stored.urn.clone(), id: id.to_owned(), properties, inputs, ..Default::default() };
@@ -139,7 +139,7 @@ impl PluginRun {
         }
     }
 
-    pub async fn delete(&mut self, stored: &StoredResource) -> Result<(), Status> {
+    pub(crate) async fn delete(&mut self, stored: &StoredResource) -> Result<(), Status> {
         let request = DeleteRequest {
             urn: stored.urn.clone(),
             properties: Some(stored.outputs.clone()),

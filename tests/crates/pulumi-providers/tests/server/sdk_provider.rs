@@ -17,7 +17,7 @@ use denobridge_sdk_gen::{BridgedOptions, generate_bridged};
 use crate::bridged_schema::{attribute, block, build_schema};
 
 #[derive(Default)]
-pub struct Server {
+pub(crate) struct Server {
     pub objects: BTreeMap<String, Value>,
     /// Makes the next apply fail after it has written only these attributes.
     pub fail_after: Option<&'static [&'static str]>,
@@ -36,22 +36,22 @@ pub struct Server {
 }
 
 #[derive(Clone, Default)]
-pub struct SdkProvider(Arc<Mutex<Server>>);
+pub(crate) struct SdkProvider(Arc<Mutex<Server>>);
 
 impl SdkProvider {
-    pub fn server(&self) -> MutexGuard<'_, Server> {
+    pub(crate) fn server(&self) -> MutexGuard<'_, Server> {
         self.0.lock().unwrap()
     }
 
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.server().objects.keys().cloned().collect()
     }
 
-    pub fn get(&self, name: &str, attribute: &str) -> String {
+    pub(crate) fn get(&self, name: &str, attribute: &str) -> String {
         get_string(&self.server().objects[name], attribute)
     }
 
-    pub fn set(&self, name: &str, attribute: &str, value: Value) {
+    pub(crate) fn set(&self, name: &str, attribute: &str, value: Value) {
         let objects = &mut self.server().objects;
         objects.insert(name.to_owned(), objects[name].clone().with_attribute(attribute, value));
     }

@@ -21,14 +21,14 @@ use tonic::{Request, Response, Status};
 
 use denobridge_pulumi_providers::demo::{Demo, DemoSource, TOKEN};
 
-pub const HANG_TIMEOUT: Duration = Duration::from_secs(30);
-pub const STOP_GRACE: Duration = Duration::from_millis(500);
-pub const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
-pub const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+pub(crate) const HANG_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const STOP_GRACE: Duration = Duration::from_millis(500);
+pub(crate) const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
+pub(crate) const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /// A running plugin with an engine that listens to it.
 #[derive(Clone)]
-pub struct TestServer {
+pub(crate) struct TestServer {
     pub demo: Arc<Demo>,
     pub client: ResourceProviderClient<Channel>,
     pub log: Arc<Mutex<Vec<LogRequest>>>,
@@ -37,28 +37,28 @@ pub struct TestServer {
 }
 
 impl TestServer {
-    pub async fn open() -> Self {
+    pub(crate) async fn open() -> Self {
         Self::open_with(Demo::default(), false).await
     }
 
-    pub async fn open_reencoded() -> Self {
+    pub(crate) async fn open_reencoded() -> Self {
         Self::open_with(Demo::default(), true).await
     }
 
-    pub async fn open_with(demo: Demo, reencoded: bool) -> Self {
+    pub(crate) async fn open_with(demo: Demo, reencoded: bool) -> Self {
         let demo = Arc::new(demo);
         Self { demo: Arc::clone(&demo), ..Self::serve(Arc::new(DemoSource { demo, reencoded })).await }
     }
 
     /// Serves something else than the demo.
-    pub async fn serve(source: Arc<dyn PackageSource>) -> Self {
+    pub(crate) async fn serve(source: Arc<dyn PackageSource>) -> Self {
         let log = Arc::default();
         let engine_address = start_engine(Arc::clone(&log)).await;
         Self::serve_engine(source, engine_address, log).await
     }
 
     /// Starts another plugin for the same engine.
-    pub async fn serve_peer(&self, source: Arc<dyn PackageSource>) -> Self {
+    pub(crate) async fn serve_peer(&self, source: Arc<dyn PackageSource>) -> Self {
         Self::serve_engine(source, self.engine_address.clone(), Arc::clone(&self.log)).await
     }
 
@@ -71,22 +71,27 @@ impl TestServer {
         Self { demo: Arc::default(), client: connect(address).await, log, engine_address, _end: Arc::new(end) }
     }
 
-    pub async fn check(&mut self, news: Json) -> CheckResponse {
+    pub(crate) async fn check(&mut self, news: Json) -> CheckResponse {
         let request = CheckRequest { urn: urn("t"), news: Some(object(news)), ..CheckRequest::default() };
         self.client.check(request).await.expect("checks").into_inner()
     }
 
-    pub async fn create(&mut self, inputs: Json) -> Result<CreateResponse, Status> {
+    pub(crate) async fn create(&mut self, inputs: Json) -> Result<CreateResponse, Status> {
         self.create_with(inputs, false, 0.0).await
     }
 
-    pub async fn create_with(&mut self, inputs: Json, preview: bool, timeout: f64) -> Result<CreateResponse, Status> {
+    pub(crate) async fn create_with(
+        &mut self,
+        inputs: Json,
+        preview: bool,
+        timeout: f64,
+    ) -> Result<CreateResponse, Status> {
         let properties = Some(object(inputs));
         let request = CreateRequest { urn: urn("t"), properties, preview, timeout, ..CreateRequest::default() };
         self.client.create(request).await.map(Response::into_inner)
     }
 
-    pub async fn diff(&mut self, olds: &Struct, old_inputs: Json, news: Json, ignore: &[&str]) -> DiffResponse {
+    pub(crate) async fn diff(&mut self, olds: &Struct, old_inputs: Json, news: Json, ignore: &[&str]) -> DiffResponse {
         let request = DiffRequest {
             id: "id".to_owned(),
             urn: urn("t"),
@@ -99,7 +104,7 @@ impl TestServer {
         self.client.diff(request).await.expect("diffs").into_inner()
     }
 
-    pub async fn update(&mut self, olds: &Struct, news: Json, preview: bool) -> Result<UpdateResponse, Status> {
+    pub(crate) async fn update(&mut self, olds: &Struct, news: Json, preview: bool) -> Result<UpdateResponse, Status> {
         let request = UpdateRequest {
             id: "id".to_owned(),
             urn: urn("t"),
@@ -111,14 +116,14 @@ impl TestServer {
         self.client.update(request).await.map(Response::into_inner)
     }
 
-    pub async fn read(&mut self, id: &str, properties: Option<Struct>, inputs: Option<Json>) -> ReadResponse {
+    pub(crate) async fn read(&mut self, id: &str, properties: Option<Struct>, inputs: Option<Json>) -> ReadResponse {
         let inputs = inputs.map(object);
         let request = ReadRequest { id: id.to_owned(), urn: urn("t"), properties, inputs, ..ReadRequest::default() };
         self.client.read(request).await.expect("reads").into_inner()
     }
 
     /// Waits for a log line that contains a text.
-    pub async fn wait_for_log(&self, part: &str) -> LogRequest {
+    pub(crate) async fn wait_for_log(&self, part: &str) -> LogRequest {
         let started = std::time::Instant::now();
         while started.elapsed() < HANG_TIMEOUT {
             if let Some(line) = self.log.lock().expect("lock").iter().find(|line| line.message.contains(part)) {
@@ -131,7 +136,10 @@ impl TestServer {
 }
 
 /// Starts a plugin, which ends when the sender is dropped. Without the address of an engine it was started by hand.
-pub fn start(source: Arc<dyn PackageSource>, engine_address: Option<String>) -> (SocketAddr, oneshot::Sender<()>) {
+pub(crate) fn start(
+    source: Arc<dyn PackageSource>,
+    engine_address: Option<String>,
+) -> (SocketAddr, oneshot::Sender<()>) {
     let mut options = Options::new("demo", "9.9.9", engine_address);
     options.stop_grace = STOP_GRACE;
     let server = PulumiServer::bind(options, source).expect("binds");
@@ -145,7 +153,7 @@ pub fn start(source: Arc<dyn PackageSource>, engine_address: Option<String>) -> 
 }
 
 /// Waits for the provider's first apply, which records a password before it blocks.
-pub async fn wait_for_apply_start(demo: &Demo) {
+pub(crate) async fn wait_for_apply_start(demo: &Demo) {
     let started = std::time::Instant::now();
     while demo.passwords.lock().expect("lock").is_empty() {
         assert!(started.elapsed() < HANG_TIMEOUT, "no apply started");
@@ -153,12 +161,12 @@ pub async fn wait_for_apply_start(demo: &Demo) {
     }
 }
 
-pub async fn connect(address: SocketAddr) -> ResourceProviderClient<Channel> {
+pub(crate) async fn connect(address: SocketAddr) -> ResourceProviderClient<Channel> {
     let client = ResourceProviderClient::connect(format!("http://{address}")).await.expect("connects");
     client.max_decoding_message_size(denobridge_pulumi::server::MAX_MESSAGE_BYTES)
 }
 
-pub fn urn(name: &str) -> String {
+pub(crate) fn urn(name: &str) -> String {
     format!("urn:pulumi:dev::project::{TOKEN}::{name}")
 }
 
@@ -204,7 +212,7 @@ async fn start_engine(log: Arc<Mutex<Vec<LogRequest>>>) -> String {
     address
 }
 
-pub fn object(json: Json) -> Struct {
+pub(crate) fn object(json: Json) -> Struct {
     match value(json).kind {
         Some(Kind::StructValue(object)) => object.into(),
         other => panic!("not an object: {other:?}"),
@@ -226,7 +234,7 @@ fn value(json: Json) -> Value {
     Value { kind: Some(kind) }
 }
 
-pub fn struct_to_json(message: &Struct) -> Json {
+pub(crate) fn struct_to_json(message: &Struct) -> Json {
     fields_to_json(&message.fields)
 }
 
@@ -246,19 +254,19 @@ fn value_to_json(value: &Value) -> Json {
     }
 }
 
-pub fn secret(value: Json) -> Json {
+pub(crate) fn secret(value: Json) -> Json {
     json!({ SIGNATURE: "1b47061264138c4ac30d75fd1eb44270", "value": value })
 }
 
 /// The structured detail of an error.
-pub fn error_detail<M: prost::Message + Default>(status: &Status) -> M {
+pub(crate) fn error_detail<M: prost::Message + Default>(status: &Status) -> M {
     let decoded = denobridge_pulumi::proto::google::rpc::Status::decode(status.details()).expect("a status");
     assert_eq!(decoded.code, i32::from(status.code()), "Go drops details whose code differs");
     assert_eq!(decoded.message, status.message());
     M::decode(decoded.details[0].value.as_slice()).expect("detail")
 }
 
-pub fn without_meta(properties: &Struct) -> Json {
+pub(crate) fn without_meta(properties: &Struct) -> Json {
     let mut json = struct_to_json(properties);
     let entries = json.as_object_mut().expect("object");
     entries.retain(|name, _| !name.starts_with("__"));

@@ -5,13 +5,13 @@ use denobridge_raw_client::{CallPlan, CallResults};
 use serde_json::json;
 
 /// The provider under test.
-pub const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-kinds");
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-kinds");
 
 /// The part that all secrets have in common.
-pub const CANARY: &str = "c4nary";
+pub(crate) const CANARY: &str = "c4nary";
 
 /// Every component asked to do `word`, with a secret wherever one can be.
-pub fn call_plan(word: &str) -> CallPlan {
+pub(crate) fn call_plan(word: &str) -> CallPlan {
     let config = |secret: &str| json!({ "does": word, "secret": format!("{CANARY}-{secret}") });
     let mut resource = config("resource");
     resource["password"] = json!(format!("{CANARY}-password"));
@@ -30,7 +30,7 @@ pub fn call_plan(word: &str) -> CallPlan {
 }
 
 /// All that a person reads of the answers.
-pub fn visible_text(answers: &CallResults) -> String {
+pub(crate) fn visible_text(answers: &CallResults) -> String {
     let lines = answers.iter().flat_map(|(name, answer)| {
         let said = answer.as_ref().map_or_else(|status| vec![status.to_string()], |answer| answer.said.clone());
         said.into_iter().map(move |said| format!("{name}: {said}\n"))

@@ -17,18 +17,18 @@ use serde_json::Value as Json;
 
 use crate::support::{FakeIntegration, TestLauncher};
 
-pub const ADDRESS: &str = "registry.terraform.io/acme/store";
+pub(super) const ADDRESS: &str = "registry.terraform.io/acme/store";
 
 /// Keeps things in memory of nobody: it answers as a provider does, and remembers what it was asked.
 #[derive(Default)]
-pub struct StubProvider {
+pub(super) struct StubProvider {
     pub asked: Mutex<Vec<&'static str>>,
     pub plans: Mutex<Vec<PlanResourceChangeRequest>>,
     /// Fails applies with this.
     pub broken: bool,
 }
 
-pub fn schema() -> Arc<ProviderSchema> {
+pub(super) fn schema() -> Arc<ProviderSchema> {
     let attribute = |name: &str, change: fn(&mut Attribute)| {
         let mut attribute = Attribute::new(name, Type::String);
         change(&mut attribute);
@@ -50,17 +50,17 @@ pub fn schema() -> Arc<ProviderSchema> {
     })
 }
 
-pub fn resource_type() -> Type {
+pub(super) fn resource_type() -> Type {
     schema().resources["store_thing"].implied_type()
 }
 
-pub fn resource_value(id: Value, name: &str, place: &str) -> Value {
+pub(super) fn resource_value(id: Value, name: &str, place: &str) -> Value {
     let token = Value::string("hunter2-hunter2");
     Value::object([("id", id), ("name", Value::string(name)), ("place", Value::string(place)), ("token", token)])
 }
 
 impl StubProvider {
-    pub fn record_call(&self, procedure: &'static str) {
+    pub(super) fn record_call(&self, procedure: &'static str) {
         self.asked.lock().unwrap().push(procedure);
     }
 }
@@ -157,7 +157,7 @@ impl Provider for StubProvider {
 }
 
 /// What an engine needs that has these integrations.
-pub fn engine_options(fakes: &[&FakeIntegration], folder: &tempfile::TempDir) -> EngineOptions {
+pub(super) fn engine_options(fakes: &[&FakeIntegration], folder: &tempfile::TempDir) -> EngineOptions {
     EngineOptions {
         configuration: Configuration {
             integrations: fakes.iter().map(|fake| Arc::new(fake.integration.clone())).collect(),
@@ -171,7 +171,7 @@ pub fn engine_options(fakes: &[&FakeIntegration], folder: &tempfile::TempDir) ->
 }
 
 /// Waits until `fake` has received a call to `method`.
-pub async fn wait_for_call(fake: &FakeIntegration, method: &str) {
+pub(super) async fn wait_for_call(fake: &FakeIntegration, method: &str) {
     let is_called = || {
         std::fs::read_to_string(fake.record_path()).is_ok_and(|text| text.contains(&format!(r#""method":"{method}""#)))
     };
@@ -179,16 +179,16 @@ pub async fn wait_for_call(fake: &FakeIntegration, method: &str) {
 }
 
 /// Lets a `held` fake respond.
-pub fn release(fake: &FakeIntegration) {
+pub(super) fn release(fake: &FakeIntegration) {
     std::fs::write(fake.integration.directory.join("release"), "").unwrap();
 }
 
 /// The ConfigureProvider error after the fake integration rejects a plan.
-pub const REJECTED_PLAN: &str = "error [fake] apply: blocked because this integration rejected the plan | over budget\n\n\
+pub(super) const REJECTED_PLAN: &str = "error [fake] apply: blocked because this integration rejected the plan | over budget\n\n\
     If Terraform also reports \"Invalid provider configuration\", this error is the cause.";
 
 /// A host with a provider about which integrations are asked.
-pub struct Fixture {
+pub(super) struct Fixture {
     pub store: Arc<StubProvider>,
     pub hooks: Arc<Hooks>,
     pub provider: denobridge_core::provider::Layered<Integrated>,
@@ -196,16 +196,16 @@ pub struct Fixture {
 }
 
 impl Fixture {
-    pub fn new(fakes: &[&FakeIntegration]) -> Self {
+    pub(super) fn new(fakes: &[&FakeIntegration]) -> Self {
         Self::in_folder(fakes, StubProvider::default(), Arc::new(tempfile::tempdir().unwrap()))
     }
 
     /// A process of the run of that folder.
-    pub fn in_folder(fakes: &[&FakeIntegration], store: StubProvider, folder: Arc<tempfile::TempDir>) -> Self {
+    pub(super) fn in_folder(fakes: &[&FakeIntegration], store: StubProvider, folder: Arc<tempfile::TempDir>) -> Self {
         Self::for_host(fakes, store, folder, HostKind::Terraform)
     }
 
-    pub fn for_host(
+    pub(super) fn for_host(
         fakes: &[&FakeIntegration],
         store: StubProvider,
         folder: Arc<tempfile::TempDir>,
@@ -216,7 +216,7 @@ impl Fixture {
     }
 
     /// The provider of this address with an engine that there is already.
-    pub fn with_engine(
+    pub(super) fn with_engine(
         engine: Arc<Engine>,
         address: &str,
         store: StubProvider,
@@ -238,22 +238,22 @@ impl Fixture {
         Self { store, hooks, provider, folder }
     }
 
-    pub async fn configure(&self, applies: bool) -> Diagnostics {
+    pub(super) async fn configure(&self, applies: bool) -> Diagnostics {
         let client_capabilities = ClientCapabilities { deferral_allowed: applies, ..Default::default() };
         let request = ConfigureProviderRequest { client_capabilities, ..Default::default() };
         self.provider.configure_provider(&Call::new(), request).await.unwrap().diagnostics
     }
 
-    pub async fn plan(&self, prior: Option<Value>, proposed: Option<Value>) -> PlanResourceChangeResponse {
+    pub(super) async fn plan(&self, prior: Option<Value>, proposed: Option<Value>) -> PlanResourceChangeResponse {
         self.plan_with_call(&Call::new(), prior, proposed).await
     }
 
     /// A plan of a change of what there is, as part of a step of Pulumi's.
-    pub async fn pulumi_plan(&self, method: PulumiMethod, preview: bool, proposed: Value) {
+    pub(super) async fn pulumi_plan(&self, method: PulumiMethod, preview: bool, proposed: Value) {
         self.plan_with_call(&pulumi_call(method, preview), Some(existing_state("a")), Some(proposed)).await;
     }
 
-    pub async fn plan_with_call(
+    pub(super) async fn plan_with_call(
         &self,
         call: &Call,
         prior: Option<Value>,
@@ -270,11 +270,11 @@ impl Fixture {
         self.provider.plan_resource_change(call, request).await.unwrap()
     }
 
-    pub async fn apply(&self, prior: Option<Value>, planned: Option<Value>) -> ApplyResourceChangeResponse {
+    pub(super) async fn apply(&self, prior: Option<Value>, planned: Option<Value>) -> ApplyResourceChangeResponse {
         self.apply_with_call(&Call::new(), prior, planned).await
     }
 
-    pub async fn apply_with_call(
+    pub(super) async fn apply_with_call(
         &self,
         call: &Call,
         prior: Option<Value>,
@@ -291,18 +291,18 @@ impl Fixture {
         self.provider.apply_resource_change(call, request).await.unwrap()
     }
 
-    pub async fn read(&self, state: Value) -> ReadResourceResponse {
+    pub(super) async fn read(&self, state: Value) -> ReadResourceResponse {
         let request =
             ReadResourceRequest { type_name: "store_thing".into(), current_state: state.into(), ..Default::default() };
         self.provider.read_resource(&Call::new(), request).await.unwrap()
     }
 
-    pub async fn finish(&self) {
+    pub(super) async fn finish(&self) {
         self.hooks.finish().await;
         self.hooks.engine().shutdown(ShutdownReason::Complete).await;
     }
 
-    pub fn report(&self) -> Vec<Json> {
+    pub(super) fn report(&self) -> Vec<Json> {
         let text = std::fs::read_to_string(self.folder.path().join("report/run-1.jsonl")).unwrap();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
@@ -312,28 +312,28 @@ fn or_null(value: Option<Value>) -> DynamicValue {
     value.unwrap_or_else(|| Value::null(resource_type())).into()
 }
 
-pub fn existing_state(name: &str) -> Value {
+pub(super) fn existing_state(name: &str) -> Value {
     resource_value(Value::string("id-1"), name, "hall")
 }
 
-pub fn new(name: &str) -> Value {
+pub(super) fn new(name: &str) -> Value {
     resource_value(Value::null(Type::String), name, "hall")
 }
 
-pub fn hard_fake(on: Json) -> FakeIntegration {
+pub(super) fn hard_fake(on: Json) -> FakeIntegration {
     let mut fake = FakeIntegration::new(on);
     fake.integration.fail_mode = FailMode::Hard;
     fake
 }
 
 /// `SEVERITY summary | detail` of each.
-pub fn format_diagnostics(diagnostics: &Diagnostics) -> Vec<String> {
+pub(super) fn format_diagnostics(diagnostics: &Diagnostics) -> Vec<String> {
     let word = |severity| if severity == Severity::Error { "error" } else { "warning" };
     diagnostics.iter().map(|one| format!("{} {} | {}", word(one.severity), one.summary, one.detail)).collect()
 }
 
 /// Hook, and action where there is one, of everything that was asked between the beginning and the end.
-pub fn received_hooks(fake: &FakeIntegration) -> Vec<String> {
+pub(super) fn received_hooks(fake: &FakeIntegration) -> Vec<String> {
     let events = fake.received().into_iter().filter(|line| line["params"].get("run").is_some());
     let events = events.filter(|line| line["method"] != "initialize");
     let event = |line: Json| match line["params"]["action"].as_str() {
@@ -343,11 +343,11 @@ pub fn received_hooks(fake: &FakeIntegration) -> Vec<String> {
     events.map(event).collect()
 }
 
-pub fn pulumi_call(method: PulumiMethod, preview: bool) -> Call {
+pub(super) fn pulumi_call(method: PulumiMethod, preview: bool) -> Call {
     named_pulumi_call("web", method, preview)
 }
 
-pub fn named_pulumi_call(name: &str, method: PulumiMethod, preview: bool) -> Call {
+pub(super) fn named_pulumi_call(name: &str, method: PulumiMethod, preview: bool) -> Call {
     let urn = format!("urn:pulumi:dev::shop::store:index:Thing::{name}");
     let call = Call::new().with_subject(urn).with_preview(preview);
     // The verb is deliberately wrong: it must not affect which hooks run.

@@ -18,10 +18,10 @@ use super::fixture::{
 };
 use crate::support::{FakeIntegration, wait_until};
 
-pub const OTHER_PROVIDER: &str = "registry.terraform.io/acme/other";
+pub(super) const OTHER_PROVIDER: &str = "registry.terraform.io/acme/other";
 
 /// A run with a program around it.
-pub struct SupervisedRun<'f> {
+pub(super) struct SupervisedRun<'f> {
     fakes: Vec<&'f FakeIntegration>,
     pub folder: Arc<tempfile::TempDir>,
     pub wrapper: Wrapper,
@@ -29,7 +29,7 @@ pub struct SupervisedRun<'f> {
 }
 
 impl<'f> SupervisedRun<'f> {
-    pub async fn new(fakes: &[&'f FakeIntegration], command: &str) -> Self {
+    pub(super) async fn new(fakes: &[&'f FakeIntegration], command: &str) -> Self {
         Self::with_stream(fakes, command, None).await
     }
 
@@ -56,7 +56,7 @@ impl<'f> SupervisedRun<'f> {
     }
 
     /// A provider process of the run.
-    pub fn process(&self, address: &str, kind: HostKind) -> Fixture {
+    pub(super) fn process(&self, address: &str, kind: HostKind) -> Fixture {
         let engine = self.engine(&self.fakes, kind);
         Fixture::with_engine(engine, address, StubProvider::default(), Arc::clone(&self.folder), kind)
     }

@@ -32,7 +32,7 @@ impl LogSink for CapturedLog {
     }
 }
 
-pub fn options(program: impl Into<PathBuf>) -> LaunchOptions {
+pub(super) fn options(program: impl Into<PathBuf>) -> LaunchOptions {
     LaunchOptions::new("example/tiny", program, Arc::new(CapturedLog::default()), Arc::new(PlainSpawner))
 }
 

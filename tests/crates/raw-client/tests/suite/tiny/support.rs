@@ -4,17 +4,17 @@ use std::path::Path;
 use std::process::Stdio;
 
 use denobridge_core::cty::{Type, Value};
-pub use denobridge_raw_client::{
+pub(super) use denobridge_raw_client::{
     ClientCertificate, MAGIC_COOKIE, Plugin, TIMEOUT, client, diagnostic_texts, from_wire, to_wire, with_timeout,
 };
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
 /// The provider under test.
-pub const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-tiny");
+pub(super) const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-tiny");
 
 /// Starts the provider in debug mode, in that folder. The text is what it wants in `TF_REATTACH_PROVIDERS`.
-pub async fn start_debug(folder: &Path) -> (Child, String) {
+pub(super) async fn start_debug(folder: &Path) -> (Child, String) {
     let mut server = Command::new(PROGRAM)
         .arg("--debug")
         .current_dir(folder)
@@ -32,28 +32,28 @@ pub async fn start_debug(folder: &Path) -> (Child, String) {
 }
 
 /// A file that the provider creates when the apply of a `tiny_slow` resource starts.
-pub struct ApplyMarker(tempfile::TempPath);
+pub(super) struct ApplyMarker(tempfile::TempPath);
 
 impl ApplyMarker {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         let path = tempfile::NamedTempFile::new().unwrap().into_temp_path();
         std::fs::remove_file(&path).unwrap();
         Self(path)
     }
 
     /// The environment variable that enables the marker.
-    pub fn variable(&self) -> (&str, &str) {
+    pub(super) fn variable(&self) -> (&str, &str) {
         ("TINY_APPLY_MARKER", self.0.to_str().unwrap())
     }
 
     /// Waits for the next apply to start.
-    pub async fn wait(&self) {
+    pub(super) async fn wait(&self) {
         wait_and_remove_file(&self.0).await;
     }
 }
 
 /// Waits for a file to appear, and removes it.
-pub async fn wait_and_remove_file(path: &Path) {
+pub(super) async fn wait_and_remove_file(path: &Path) {
     with_timeout("the marker file", async {
         while std::fs::remove_file(path).is_err() {
             tokio::time::sleep(std::time::Duration::from_millis(5)).await;
@@ -63,11 +63,11 @@ pub async fn wait_and_remove_file(path: &Path) {
 }
 
 /// The type of the provider's resources.
-pub fn note_type() -> Type {
+pub(super) fn note_type() -> Type {
     Type::object(["id", "path", "text"].map(|name| (name, Type::String)))
 }
 
 /// A resource that is to be created.
-pub fn note(path: &str, text: &str) -> Value {
+pub(super) fn note(path: &str, text: &str) -> Value {
     Value::object([("id", Value::unknown(Type::String)), ("path", Value::string(path)), ("text", Value::string(text))])
 }

@@ -13,7 +13,7 @@ use futures::StreamExt as _;
 
 use crate::hooks::fixture::Fixture;
 
-pub const TYPE: &str = "echo_thing";
+pub(super) const TYPE: &str = "echo_thing";
 
 fn schema() -> Schema {
     let attributes = vec![
@@ -28,7 +28,7 @@ fn schema() -> Schema {
 }
 
 /// An object with one attribute set.
-pub fn object(name: &str, value: Value) -> Value {
+pub(super) fn object(name: &str, value: Value) -> Value {
     let ty = schema().implied_type();
     let nulls = ty.as_object().unwrap().attributes.iter().map(|(name, ty)| (Arc::clone(name), Value::null(ty.clone())));
     Value::object(nulls).with_attribute(name, value)
@@ -138,12 +138,12 @@ impl Provider for EchoProvider {
 }
 
 /// A provider that repeats `text`, behind the hooks of `bed`.
-pub fn provider(bed: &Fixture, text: &str) -> impl Provider {
+pub(super) fn provider(bed: &Fixture, text: &str) -> impl Provider {
     Layered(Integrated::new(Arc::new(EchoProvider(text.to_owned())), Arc::clone(&bed.hooks)))
 }
 
 #[derive(Clone, Copy, Debug)]
-pub enum Procedure {
+pub(super) enum Procedure {
     Configure,
     Refresh,
     Plan,
@@ -155,9 +155,10 @@ pub enum Procedure {
 
 impl Procedure {
     /// The procedures that have a hook before and after them.
-    pub const WITH_HOOKS: [Self; 6] = [Self::Refresh, Self::Plan, Self::Read, Self::Apply, Self::Invoke, Self::Open];
+    pub(super) const WITH_HOOKS: [Self; 6] =
+        [Self::Refresh, Self::Plan, Self::Read, Self::Apply, Self::Invoke, Self::Open];
 
-    pub async fn call(self, provider: &impl Provider, call: &Call, value: &Value) {
+    pub(super) async fn call(self, provider: &impl Provider, call: &Call, value: &Value) {
         let (type_name, config) = (TYPE.into(), DynamicValue::from(value.clone()));
         let unmarked = value.clone().without_marks_deep().into();
         match self {

@@ -1,4 +1,4 @@
-//! Tests the derive's compile errors (F2).
+//! Tests the derive's compile errors.
 
 #[test]
 fn invalid_models_do_not_compile() {

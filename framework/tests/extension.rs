@@ -1,4 +1,4 @@
-//! F5: tests external middleware and custom component kinds.
+//! Tests external middleware and custom component kinds.
 #![allow(clippy::unwrap_used)]
 
 use std::future::Future;

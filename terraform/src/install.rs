@@ -192,7 +192,7 @@ mod tests {
         DevOverride { address: "example/tiny".to_owned(), directory: directory.into() }
     }
 
-    /// F63: a self-install helper for `dev_overrides`.
+    /// A self-install helper for `dev_overrides`.
     #[test]
     fn adds_and_updates_entries() {
         let folder = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! F22 to F24: the same components marked, registered by hand, and found.
+//! The same components marked, registered by hand, and found.
 
 use std::sync::{Arc, Mutex};
 

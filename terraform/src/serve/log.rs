@@ -114,7 +114,7 @@ mod tests {
         })
     }
 
-    /// F62: configurable log level.
+    /// Configurable log level.
     #[test]
     fn most_specific_variable_wins() {
         assert_eq!(log_with(&[]).least, None);

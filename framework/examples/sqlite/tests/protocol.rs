@@ -44,7 +44,7 @@ fn assert_responses_contain(answers: &CallResults, expected: &[(&str, &str)]) {
     }
 }
 
-/// F4, F14 to F21: every procedure does its work, but for the one that takes over objects of other resources, which only
+/// Every procedure does its work, but for the one that takes over objects of other resources, which only
 /// tables do.
 #[tokio::test]
 async fn serves_component_rpcs() {
@@ -91,7 +91,7 @@ async fn serves_component_rpcs() {
     }
 }
 
-/// F4: the same for a resource that takes over objects and has states of an older version.
+/// The same for a resource that takes over objects and has states of an older version.
 #[tokio::test]
 async fn serves_table_move_and_upgrade_rpcs() {
     let folder = tempfile::tempdir().unwrap();
@@ -141,7 +141,7 @@ fn normalize_responses(mut answers: Json) -> Json {
     answers
 }
 
-/// F4, F60: the same test with Terraform's Go libraries and AutoMTLS. Set `UPDATE_EXPECT` to update the snapshot.
+/// The same test with Terraform's Go libraries and AutoMTLS. Set `UPDATE_EXPECT` to update the snapshot.
 #[tokio::test]
 async fn go_host_responses_match_snapshot() {
     let folder = tempfile::tempdir().unwrap();

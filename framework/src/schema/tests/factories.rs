@@ -1,4 +1,4 @@
-//! F28: the output of each shorthand constructor.
+//! The output of each shorthand constructor.
 
 use denobridge_core::cty::type_json;
 use denobridge_core::schema::{AttributeType, Block, NestedBlock};

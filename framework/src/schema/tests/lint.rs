@@ -1,4 +1,4 @@
-//! F65: schema lints.
+//! Schema lints.
 
 use denobridge_core::schema::{FunctionParameter, FunctionSignature, ProviderSchema};
 

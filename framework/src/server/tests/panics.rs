@@ -1,4 +1,4 @@
-//! F51, F53, F58: every RPC returns a response without secrets, even if its handler fails or panics.
+//! Every RPC returns a response without secrets, even if its handler fails or panics.
 
 use bytes::Bytes;
 use denobridge_core::cty::Value;

@@ -1,4 +1,4 @@
-//! F47: the framework's plans and results satisfy Terraform's rules for any schema and configuration.
+//! The framework's plans and results satisfy Terraform's rules for any schema and configuration.
 //!
 //! A seed generates schemas with every nesting mode, and configurations whose unknown values resolve before apply. The
 //! in-process host runs the lifecycle of a resource that only fills in unknown values.

@@ -1,4 +1,4 @@
-//! Functions made of Rust functions (F16, F55).
+//! Functions made of Rust functions.
 
 use denobridge_core::cty::Type;
 use denobridge_core::provider::{CallFunctionRequest, Provider};

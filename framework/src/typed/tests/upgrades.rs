@@ -1,4 +1,4 @@
-//! Identities, older versions, and objects of other resources (F49).
+//! Identities, older versions, and objects of other resources.
 
 use std::sync::Arc;
 

@@ -271,7 +271,7 @@ mod tests {
         }
     }
 
-    /// F6: a schema with 500 resource types is loaded and converted once. Clones of a message share their buffers,
+    /// A schema with 500 resource types is loaded and converted once. Clones of a message share their buffers,
     /// whereas a second conversion would allocate new ones.
     #[tokio::test]
     async fn converts_schema_once_per_protocol() {

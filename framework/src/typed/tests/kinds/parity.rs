@@ -1,4 +1,4 @@
-//! F65: a custom schema must match the model for every component kind.
+//! A custom schema must match the model for every component kind.
 
 use denobridge_core::schema::Schema;
 

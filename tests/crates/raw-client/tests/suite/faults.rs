@@ -21,7 +21,7 @@ fn is_repeat_call(name: &str) -> bool {
     name.contains(' ')
 }
 
-/// F51 over the wire: a panic in each procedure, before the framework can catch it.
+/// Over the wire: a panic in each procedure, before the framework can catch it.
 #[tokio::test]
 async fn procedure_panics_return_errors() {
     let plugin = Plugin::start_with(PROGRAM, &[("KINDS_FUSES", "1")]).await;
@@ -41,7 +41,7 @@ async fn procedure_panics_return_errors() {
     assert!(failed.is_empty(), "{failed:#?}");
 }
 
-/// F51 over the wire: a panic in each method of each component.
+/// Over the wire: a panic in each method of each component.
 #[tokio::test]
 async fn component_panics_return_errors() {
     let plugin = Plugin::start(PROGRAM).await;
@@ -103,7 +103,7 @@ async fn call_with_panicking_object(provider: &mut Client) -> Vec<&'static str> 
     panicked
 }
 
-/// F51 over the wire: what the provider's own configuration does.
+/// Over the wire: what the provider's own configuration does.
 #[tokio::test]
 async fn configure_panic_returns_error() {
     let plugin = Plugin::start(PROGRAM).await;
@@ -115,7 +115,7 @@ async fn configure_panic_returns_error() {
     assert!(!answers["ReadDataSource"].as_ref().unwrap().failed);
 }
 
-/// F57 over the wire: Stop ends an apply that waits, and what was made by then comes back; the server keeps serving.
+/// Over the wire: Stop ends an apply that waits, and what was made by then comes back; the server keeps serving.
 #[tokio::test]
 async fn stopped_apply_returns_partial_state() {
     let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", "INFO")]).await;

@@ -1,4 +1,4 @@
-//! F4: every procedure is there and does its work.
+//! Every procedure is there and does its work.
 
 use denobridge_raw_client::{CallPlan, Plugin, call_every_procedure};
 
@@ -7,7 +7,7 @@ use super::support::{PROGRAM, call_plan, visible_text};
 /// How many procedures protocol 6.11 has; three of them are called twice.
 const CALL_COUNT: usize = 36 + 3;
 
-/// F4, F19, F20, F21: streams, actions, list resources and state stores included.
+/// Streams, actions, list resources and state stores included.
 #[tokio::test]
 async fn every_procedure_succeeds() {
     let plugin = Plugin::start(PROGRAM).await;
@@ -34,7 +34,7 @@ async fn every_procedure_succeeds() {
     }
 }
 
-/// F4, F53: requests about nothing are answered as well, with diagnostics.
+/// Requests about nothing are answered as well, with diagnostics.
 #[tokio::test]
 async fn empty_requests_return_diagnostics() {
     let plugin = Plugin::start(PROGRAM).await;

@@ -201,7 +201,7 @@ async fn forwards_compressed_messages_unchanged() {
     assert!(refused.head.contains(&("grpc-status".to_owned(), "\"12\"".to_owned())), "{refused:?}");
 }
 
-/// M25: the provider sees nothing of what is refused.
+/// The provider sees nothing of what is refused.
 #[tokio::test]
 async fn denial_replaces_provider_response() {
     let plugin = start_proxy(ECHO_PROGRAM, "refusing", &[]).await;

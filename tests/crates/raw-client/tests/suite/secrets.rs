@@ -1,4 +1,4 @@
-//! F61: a secret in every sensitive position of every procedure, with every detail logged, is found nowhere that people read.
+//! A secret in every sensitive position of every procedure, with every detail logged, is found nowhere that people read.
 
 use denobridge_raw_client::{Plugin, call_every_procedure};
 

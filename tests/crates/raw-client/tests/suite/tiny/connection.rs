@@ -19,7 +19,7 @@ async fn accepts_client(plugin: &Plugin, shown: Option<&ClientCertificate>) -> b
     }
 }
 
-/// F60: the socket is for its owner only.
+/// The socket is for its owner only.
 #[tokio::test]
 async fn handshake_has_six_fields() {
     let plugin = Plugin::start(PROGRAM).await;
@@ -37,7 +37,7 @@ async fn accepts_host_p521_certificate() {
     assert!(schema.get_ref().resource_schemas.contains_key("tiny_note"));
 }
 
-/// F60: a client with another certificate is refused.
+/// A client with another certificate is refused.
 #[tokio::test]
 async fn rejects_untrusted_certificate() {
     let plugin = Plugin::start(PROGRAM).await;
@@ -67,7 +67,7 @@ async fn declines_multiplexing() {
     assert_eq!(plugin.fields.len(), 7);
 }
 
-/// F59: the cookie is checked before anything else.
+/// The cookie is checked before anything else.
 #[tokio::test]
 async fn missing_cookie_prints_plugin_notice() {
     for cookie in [None, Some("another")] {

@@ -21,7 +21,7 @@ fn expected_v6_responses() -> Json {
     serde_json::from_str(include_str!("../../../go-client/answers.json")).unwrap()
 }
 
-/// F4 and F60, with the host's own libraries: AutoMTLS, and an answer from every procedure.
+/// With the host's own libraries: AutoMTLS, and an answer from every procedure.
 #[tokio::test]
 async fn serves_every_protocol_6_procedure() {
     let differences = differences(&run_go_host("6").await, &expected_v6_responses());

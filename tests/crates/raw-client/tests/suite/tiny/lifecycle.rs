@@ -85,7 +85,7 @@ async fn exits_when_host_exits() {
     with_timeout("the end of the host", host.wait()).await.unwrap();
 }
 
-/// F62: configurable log level, JSON lines.
+/// Configurable log level, JSON lines.
 #[tokio::test]
 async fn logs_json_at_configured_level() {
     for (level, expected) in [("INFO", true), ("WARN", false)] {
@@ -97,7 +97,7 @@ async fn logs_json_at_configured_level() {
     }
 }
 
-/// F13: a host configures a plugin once.
+/// A host configures a plugin once.
 #[tokio::test]
 async fn rejects_second_configure() {
     let plugin = Plugin::start(PROGRAM).await;
@@ -108,7 +108,7 @@ async fn rejects_second_configure() {
     assert_eq!(again.diagnostics[0].summary, "Provider already configured");
 }
 
-/// F13: in debug mode one process serves many commands, each of which configures it.
+/// In debug mode one process serves many commands, each of which configures it.
 #[tokio::test]
 async fn debug_mode_accepts_second_configure() {
     let folder = tempfile::tempdir().unwrap();

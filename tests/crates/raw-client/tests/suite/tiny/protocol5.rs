@@ -34,7 +34,7 @@ async fn negotiates_highest_common_version() {
     }
 }
 
-/// F4 for protocol 5: an answer from every procedure.
+/// For protocol 5: an answer from every procedure.
 #[tokio::test]
 async fn implements_every_procedure() {
     let (_plugin, mut provider) = start().await;

@@ -12,7 +12,7 @@ fn mistyped_value() -> Option<pb::DynamicValue> {
     to_wire(&Value::string(CANARY))
 }
 
-/// F61: a secret is found in no diagnostic and no output, whichever way a procedure goes wrong.
+/// A secret is found in no diagnostic and no output, whichever way a procedure goes wrong.
 #[tokio::test]
 async fn diagnostics_and_logs_omit_values() {
     let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", "TRACE")]).await;

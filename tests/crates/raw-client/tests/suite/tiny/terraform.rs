@@ -217,7 +217,7 @@ async fn works_without_tls() {
     assert_eq!(module.content("a.txt").as_deref(), Some("one"));
 }
 
-/// F63: debug mode.
+/// Debug mode.
 #[tokio::test]
 async fn reattaches_to_running_provider() {
     let mut module = Module::without_overrides(&note("a.txt", "\"one\""));
@@ -277,7 +277,7 @@ async fn reports_features_unsupported_by_protocol_5() {
     assert!(text.contains("Provider requires protocol 6") && text.contains(named), "{text}");
 }
 
-/// F62: JSON lines with level, message and fields.
+/// JSON lines with level, message and fields.
 #[tokio::test]
 async fn provider_log_appears_in_json_log() {
     let mut module = Module::new(&note("a.txt", "\"one\""));
@@ -293,7 +293,7 @@ async fn provider_log_appears_in_json_log() {
     assert!(line["@module"].as_str().unwrap().ends_with("tiny"), "{line}");
 }
 
-/// F63: a self-install helper for dev_overrides.
+/// A self-install helper for dev_overrides.
 #[tokio::test]
 async fn uses_installed_dev_override() {
     let module = Module::without_overrides(&note("a.txt", "\"one\""));
@@ -312,7 +312,7 @@ async fn uses_installed_dev_override() {
     assert_eq!(module.content("terraformrc").as_deref(), Some("disable_checkpoint = true\n"));
 }
 
-/// F30: Terraform counts blocks as our own check of configurations does.
+/// Terraform counts blocks as our own check of configurations does.
 #[tokio::test]
 async fn block_count_errors_match_framework_validation() {
     let environment = vec![("TINY_NESTED".into(), "1".into())];

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from facts import REQUIRES
+from facts import ALIAS, REQUIRES
 from rust_signatures import Signatures
 from sandbox import HERE, REPOSITORY, Sandbox
 
@@ -59,28 +59,41 @@ class Workspace:
             root = crate["index"][str(crate["root"])]
             yield from self._item(crate, root, root["name"])
 
-    def _children(self, crate: Any, identifiers: list[int | None], parent: str) -> Iterator[str]:
+    def _resolve(self, crate: Any, identifier: int | None) -> tuple[Any, Any]:
+        """Returns the crate that defines an item, and the item. The item is None outside the workspace."""
+        item = crate["index"].get(str(identifier))
+        if item is None and (summary := crate["paths"].get(str(identifier))):
+            return self.definitions.get((summary["kind"], *summary["path"]), (crate, None))
+        return crate, item
+
+    def _children(self, crate: Any, identifiers: list[int | None], parent: str, name: str) -> Iterator[str]:
         for item in _items(crate, identifiers):
             match item["inner"]:
                 case {"use": use}:
                     yield from self._reexport(crate, use, parent)
                 case {"impl": impl}:
-                    yield from self._impl(crate, impl, parent)
+                    yield from self._impl(crate, impl, parent, name)
                 case _:
                     yield from self._item(crate, item, f"{parent}::{item['name']}")
 
     def _reexport(self, crate: Any, use: Any, parent: str) -> Iterator[str]:
         path = parent if use["is_glob"] else f"{parent}::{use['name']}"
-        item = crate["index"].get(str(use["id"]))
-        if item is None and (summary := crate["paths"].get(str(use["id"]))):
-            crate, item = self.definitions.get((summary["kind"], *summary["path"]), (crate, None))
+        crate, item = self._resolve(crate, use["id"])
         yield path
         if item is not None:
             yield from self._item(crate, item, path)
 
-    def _impl(self, crate: Any, impl: Any, path: str) -> Iterator[str]:
+    def _aliased_struct(self, crate: Any, alias: Any, path: str) -> Iterator[str]:
+        """A type alias can replace only a struct with named fields: it exports no constructor and no variants."""
+        target = alias["type"].get("resolved_path")
+        if target and not target["args"]:
+            crate, item = self._resolve(crate, target["id"])
+            if item and "plain" in item["inner"].get("struct", {}).get("kind", {}):
+                yield from self._item(crate, item, path)
+
+    def _impl(self, crate: Any, impl: Any, path: str, name: str) -> Iterator[str]:
         if impl["trait"] is None:
-            yield from self._children(crate, impl["items"], path)
+            yield from self._children(crate, impl["items"], path, name)
             return
         if impl["blanket_impl"] or impl["is_negative"]:
             return
@@ -92,7 +105,7 @@ class Workspace:
         elif trait not in UNSTABLE_TRAITS:
             # Rustdoc also lists `impl From<A> for B` under A, but only if both are in one crate.
             target = render(impl["for"])
-            is_own = target.partition("<")[0] == path.rpartition("::")[2]
+            is_own = target.partition("<")[0] == name
             header = f"impl{render(impl['generics'])} {trait} for {path + ' as ' if is_own else ''}{target}"
             if is_own or not self._is_workspace_type(crate, impl["for"]):
                 yield header
@@ -107,10 +120,15 @@ class Workspace:
     def _item(self, crate: Any, item: Any, path: str) -> Iterator[str]:
         render = Signatures(crate).render
         ((kind, body),) = item["inner"].items()
+        name, exported_name = item["name"], path.rpartition("::")[2]
         yield path
+        if exported_name != name and kind in {"struct", "enum", "trait"}:
+            yield f"{exported_name}{ALIAS}{name}"
+        if kind == "type_alias":
+            yield from self._aliased_struct(crate, body, path)
         match kind:
             case "module":
-                yield from self._children(crate, body["items"], path)
+                yield from self._children(crate, body["items"], path, name)
             case "function" | "struct_field":
                 yield f"{path}: {render(body)}"
             case "constant" | "static" | "assoc_const" | "type_alias":
@@ -122,12 +140,12 @@ class Workspace:
                 members, has_private = _members(body)
                 if not has_private and "non_exhaustive" not in item["attrs"]:
                     yield f"{path}: all members are public"
-                yield from self._children(crate, members + body.get("impls", []), path)
+                yield from self._children(crate, members + body.get("impls", []), path, name)
             case "trait":
                 yield f"{path}: trait{render(body['generics'])} {render(body['bounds'])}"
                 if body["is_dyn_compatible"]:
                     yield f"{path}: dyn compatible"
-                yield from self._children(crate, body["items"] + body["implementations"], path)
+                yield from self._children(crate, body["items"] + body["implementations"], path, name)
                 for member in filter(_is_required, _items(crate, body["items"])):
                     yield f"{path}{REQUIRES}{member['name']}"
 

@@ -3,22 +3,6 @@
 from collections.abc import Iterable
 from typing import Any
 
-# The released names of renamed framework types. Each remains as an alias, whose own facts are compared.
-RELEASED_NAMES = {
-    "CloseRequest": "Closing",
-    "ConfigRequest": "Asked",
-    "ConfigureRequest": "Configuration",
-    "DeleteRequest": "Removed",
-    "InvokeRequest": "Invocation",
-    "ListRequest": "Search",
-    "ListResult": "Find",
-    "ListResults": "Finds",
-    "ModifyPlanRequest": "Planning",
-    "OpenRequest": "Opening",
-    "ReadRequest": "Stored",
-    "RenewRequest": "Renewing",
-}
-
 
 class Signatures:
     def __init__(self, crate: Any) -> None:
@@ -39,8 +23,6 @@ class Signatures:
             case {"path": written, "id": identifier, "args": arguments}:
                 known = self.paths.get(str(identifier))
                 name = known["path"][-1] if known else written.split("::")[-1]
-                if known and known["path"][:2] == ["denobridge_framework", "typed"]:
-                    name = RELEASED_NAMES.get(name, name)
                 return f"{name}{self.render(arguments)}"
             case {"angle_bracketed": {"args": arguments, "constraints": constraints}}:
                 return f"<{self.join(arguments + constraints)}>" if arguments or constraints else ""

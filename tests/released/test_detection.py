@@ -58,6 +58,24 @@ def test_rust_change(tmp_path, released, old, new, breaks):
 
 
 @pytest.mark.parametrize(
+    ("old", "alias", "breaks"),
+    [
+        ("Point", "pub use New as Point;", False),
+        ("Point", "pub type Point = New;", False),
+        ("Kind", "pub use New as Kind;", False),
+        ("Kind", "pub type Kind = New;", True),
+        ("Point", "", True),
+        ("Point", "pub mod other { pub use super::New as Point; }", True),
+    ],
+)
+def test_renamed_type(tmp_path, old, alias, breaks):
+    source = "#[derive(Clone)] pub struct Point { pub x: u8 } pub enum Kind { Flat } pub fn f(_: Point, _: Kind) {}"
+    before = rust_facts(tmp_path / "old", api=source)
+    after = rust_facts(tmp_path / "new", api=source.replace(old, "New") + alias)
+    assert bool(breaking_changes(before, after)) == breaks
+
+
+@pytest.mark.parametrize(
     "facade",
     ["pub use inner::shapes;", "pub use inner::*;", "pub mod shapes { pub use inner::shapes::{Draw, Kind, Point}; }"],
 )

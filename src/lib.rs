@@ -2,7 +2,7 @@
 //!
 //! [`role`] decides whether the process is a Terraform plugin, a Pulumi plugin or the [`cli`]. [`plugins`] starts the
 //! protocol server, and [`layers`] adds integrations and recording to every provider. [`packages`] resolves Pulumi
-//! parameters to a [`bridged`] provider or a [`script_package`] script package, and [`wrapped`] proxies a third-party provider.
+//! parameters to a [`bridged`] provider or a [`script_package`], and [`wrapped`] proxies a third-party provider.
 
 pub mod bridged;
 mod cache;

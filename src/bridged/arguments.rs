@@ -1,5 +1,5 @@
 //! Parses the parameters of `pulumi package add PLUGIN -- …`. The grammar is the Go plugin's, but recognizes more path
-//! syntaxes. Script locations are detected here and served by [`crate::package`].
+//! syntaxes. Script locations are detected here and served by [`crate::script_package`].
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory as _, FromArgMatches as _, Parser};

@@ -149,7 +149,7 @@ impl Host {
         })
     }
 
-    /// Returns a host that uses another [`FunctionCall`], for example after the previous one was cancelled.
+    /// Returns a host that uses another [`Call`], for example after the previous one was cancelled.
     #[must_use]
     pub fn with_call(&self, call: Call) -> Self {
         let mut host = self.clone();

@@ -83,7 +83,7 @@ pub trait DataSource: Send + Sync + 'static {
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send;
 }
 
-/// The request for [`DataSource::decode_model`], and for other methods that receive only a configuration.
+/// The request for [`DataSource::read`], and for other methods that receive only a configuration.
 pub struct ConfigRequest<'r, M> {
     /// The configuration.
     pub config: M,

@@ -1,6 +1,6 @@
 //! The integration configuration file, in TOML, JSON or HCL.
 //!
-//! [`Search`] locates the file. [`Configuration::parse`] parses it and reports all errors together.
+//! [`Search`] locates the file. [`Configuration::read`] parses it and reports all errors together.
 
 mod decode;
 mod discovery;
@@ -66,7 +66,7 @@ impl Configuration {
     /// Parses the text of a file.
     ///
     /// # Errors
-    /// As for [`parse`](Self::parse).
+    /// As for [`read`](Self::read).
     pub fn parse(path: &Path, text: &str) -> Result<Self, ConfigurationErrors> {
         ConfigurationFile::parse(path, text).map(|file| file.configuration)
     }
@@ -108,7 +108,7 @@ impl ConfigurationFile {
     /// Reads the text of a file.
     ///
     /// # Errors
-    /// As for [`parse`](Self::parse).
+    /// As for [`read`](Self::read).
     pub fn parse(path: &Path, text: &str) -> Result<Self, ConfigurationErrors> {
         let mut faults = ErrorCollector::default();
         let mut configuration = Self::default();

@@ -63,7 +63,7 @@ fn reference(name: &str) -> Json {
     json!({ "$ref": format!("#/$defs/{name}") })
 }
 
-/// The schema of a hook's [`Event::params_schema`](super::Event::params_schema).
+/// The schema of a hook's [`Event::params`](super::Event::params).
 fn params_schema(hook: Hook, generator: &mut SchemaGenerator) -> Json {
     let mut members = vec![("run", generator.subschema_for::<Run>().to_value(), Required)];
     match hook.subject() {

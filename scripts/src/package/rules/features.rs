@@ -1,4 +1,4 @@
-//! Describes array elements to [`denobridge_core::maximum_matching`], so that only those that may pass a test are compared.
+//! Describes array elements to [`denobridge_core::matching`], so that only those that may pass a test are compared.
 //!
 //! A comparison chooses the branches of a union by both of its values, but features describe a single value. They
 //! therefore allow every difference that any branch allows.

@@ -31,7 +31,10 @@ use super::library::{self, ALL_EXPORTS, NAME};
 use denobridge_process::files::write_if_changed;
 
 /// Version requirements that are mapped in advance, for modules that cannot be scanned.
-const VERSIONS: [&str; 10] = ["", "@*", "@0", "@^0", "@0.1", "@^0.1", "@~0.1", "@0.1.0", "@^0.1.0", "@~0.1.0"];
+const VERSIONS: [&str; 16] = [
+    "", "@*", "@0", "@^0", "@0.1", "@^0.1", "@~0.1", "@0.1.0", "@^0.1.0", "@~0.1.0", "@0.2", "@^0.2", "@~0.2",
+    "@0.2.0", "@^0.2.0", "@~0.2.0",
+];
 
 /// [`command::arguments`] for a script that runs in `directory`, with the flags that its imports need.
 pub fn script_arguments(

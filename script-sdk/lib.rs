@@ -28,6 +28,7 @@ pub static EXPORTS: [Export; 5] = [
 ];
 
 /// The `exports` of `deno.json`.
+#[doc(hidden)]
 pub static ALL_EXPORTS: &[&Export] =
     &[&EXPORTS[0], &EXPORTS[1], &EXPORTS[2], &EXPORTS[3], &export!("/rest", "rest.ts"), &EXPORTS[4]];
 

@@ -10,6 +10,7 @@ pub mod call;
 pub mod cty;
 pub mod diagnostics;
 pub mod dynamic_value;
+#[doc(hidden)]
 pub mod hcl;
 pub mod limits;
 pub mod mask;

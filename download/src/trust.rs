@@ -130,6 +130,7 @@ pub(crate) fn rejection_reason(error: &(dyn std::error::Error + 'static)) -> Opt
 
 /// Suggests a fix for the reason in a [`Failure::Certificate`](crate::Failure::Certificate). Returns `None` if the
 /// issuer is unknown, which `SSL_CERT_FILE` can fix.
+#[doc(hidden)]
 #[must_use]
 pub fn certificate_hint(reason: &str) -> Option<&'static str> {
     if reason.contains(denobridge_tls::UNKNOWN_ISSUER) {

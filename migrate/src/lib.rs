@@ -68,6 +68,7 @@ pub struct Options {
 }
 
 /// Decisions that a migration does not make by itself.
+#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Overrides {

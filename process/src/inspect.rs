@@ -30,6 +30,7 @@ mod linux {
     }
 
     /// The path of the program that a process runs.
+    #[doc(hidden)]
     pub fn executable(id: u32) -> Option<std::path::PathBuf> {
         std::fs::read_link(format!("/proc/{id}/exe")).ok()
     }

@@ -14,6 +14,7 @@ pub mod inspect;
 #[doc(hidden)]
 pub mod pulumi_project;
 pub mod rpc;
+#[doc(hidden)]
 pub mod shell;
 pub mod signals;
 pub mod user_file;

@@ -17,6 +17,7 @@ pub struct Target {
 
 impl Target {
     /// An executable for the platform of this process.
+    #[doc(hidden)]
     #[must_use]
     pub fn for_this_platform(program: PathBuf) -> Self {
         let go_name = |name| match name {

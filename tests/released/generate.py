@@ -45,6 +45,8 @@ def store_sources(release: Path, revision: str) -> None:
 
 
 def store_interface(release: Path, name: str) -> None:
+    # Hidden items are shared between crates, and are not part of the release.
+    os.environ["RUSTDOC_JSON_VISIBLE_ONLY"] = "1"
     with TemporaryDirectory() as root:
         box = Sandbox(Path(root), release)
         text = "".join(f"{fact}\n" for fact in sorted(set(INTERFACES[name](box))))

@@ -6,6 +6,7 @@ stable toolchain; setting it for Cargo itself would rebuild dependencies.
 
 If RUSTDOC_JSON_CACHE names a directory, a crate's JSON is reused until Cargo rebuilds the crate.
 If RUSTDOC_JSON_CRATES lists crates, separated by commas, all others are skipped.
+If RUSTDOC_JSON_VISIBLE_ONLY is set, `#[doc(hidden)]` items are left out.
 """
 
 import os
@@ -41,7 +42,8 @@ def main() -> None:
     arguments = [argument for argument in sys.argv[1:] if argument != "--test"]
     arguments += ["-Zunstable-options", "--output-format=json", "--cap-lints=allow"]
     # Released names stay available after they leave the documentation.
-    arguments.append("--document-hidden-items")
+    if not os.environ.get("RUSTDOC_JSON_VISIBLE_ONLY"):
+        arguments.append("--document-hidden-items")
     selected = os.environ.get("RUSTDOC_JSON_CRATES")
     if selected and option_values(arguments, "--crate-name")[0] not in selected.split(","):
         return

@@ -27,6 +27,7 @@ const SHORT_RSA_KEYS: Range<usize> = 1024..2048;
 ///
 /// # Errors
 /// The signature is invalid, or its scheme was not offered.
+#[doc(hidden)]
 pub fn verify_tls12_signature(
     message: &[u8],
     certificate: &CertificateDer<'_>,
@@ -39,6 +40,7 @@ pub fn verify_tls12_signature(
 ///
 /// # Errors
 /// The signature is invalid, or its scheme was not offered.
+#[doc(hidden)]
 pub fn verify_tls13_signature(
     message: &[u8],
     certificate: &CertificateDer<'_>,

@@ -14,6 +14,7 @@ impl Marks {
     /// Stored inside a Pulumi secret, but not known to be a secret itself. The value is encrypted and hidden like a
     /// secret, but equal values in other resources are not. On a map, object or list, the mark says nothing about the
     /// elements, which have their own marks.
+    #[doc(hidden)]
     pub const WITHHELD: Self = Self(4);
 
     /// Returns the union of both sets.

@@ -13,6 +13,7 @@ pub(super) fn get_field(object: &Value, name: &str, ty: impl FnOnce() -> Type) -
 }
 
 /// The elements of a known collection or structure, each with the step that leads to it.
+#[doc(hidden)]
 #[must_use]
 pub fn elements(value: &Value) -> Vec<(PathStep, &Value)> {
     match value.kind() {
@@ -33,6 +34,7 @@ pub fn elements(value: &Value) -> Vec<(PathStep, &Value)> {
 }
 
 /// A collection like `original` with other elements, in the same order; map keys and attribute names stay.
+#[doc(hidden)]
 #[must_use]
 pub fn with_elements(original: &Value, elements: Vec<Value>) -> Value {
     let keyed = |entries: &std::collections::BTreeMap<Arc<str>, Value>, elements: Vec<Value>| {

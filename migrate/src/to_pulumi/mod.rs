@@ -51,6 +51,7 @@ pub async fn to_pulumi(host: &dyn Host, options: &Options, language: &str) -> Re
 ///
 /// # Errors
 /// See [`to_pulumi()`].
+#[doc(hidden)]
 pub async fn to_pulumi_with(host: &dyn Host, options: &Options, language: &str, overrides: &Overrides) -> Result<()> {
     let mut console = Console::new();
     migrate(host, options, language, overrides, &mut console).await.map_err(|error| console.redact_error(&error))

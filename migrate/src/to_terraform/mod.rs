@@ -37,6 +37,7 @@ pub async fn to_terraform(host: &dyn Host, options: &Options) -> Result<()> {
 ///
 /// # Errors
 /// See [`to_terraform()`].
+#[doc(hidden)]
 pub async fn to_terraform_with(host: &dyn Host, options: &Options, overrides: &Overrides) -> Result<()> {
     let mut console = Console::new();
     migrate(host, options, overrides, &mut console).await.map_err(|error| console.redact_error(&error))

@@ -145,6 +145,7 @@ pub struct ReportIdParams {
 }
 
 /// A request to exclude other calls.
+#[doc(hidden)]
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct LockParams {

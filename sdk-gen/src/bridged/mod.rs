@@ -109,6 +109,7 @@ impl BridgedOptions {
 }
 
 /// Options that the Go bridge does not have.
+#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BridgedRefinements {
@@ -150,6 +151,7 @@ pub fn generate_bridged_lazily(
 ///
 /// # Errors
 /// See [`generate_bridged_lazily`].
+#[doc(hidden)]
 pub fn generate_bridged_refined(
     catalog: &SchemaCatalog,
     options: &BridgedOptions,

@@ -48,7 +48,6 @@ pub(crate) fn encode_request(id: u64, method: &str, params: &Value) -> Vec<u8> {
     encode_line(&Request { jsonrpc: "2.0", id, method, params })
 }
 
-/// Encodes a notification.
 pub(crate) fn encode_notification(method: &str, params: &Value) -> Vec<u8> {
     encode_line(&json!({ "jsonrpc": "2.0", "method": method, "params": params }))
 }

@@ -116,7 +116,6 @@ impl ScriptLog {
         sink.as_ref().unwrap_or(&self.provider).log(level, &self.script, &self.redact(message));
     }
 
-    /// Logs a lifecycle event.
     pub(crate) fn log_lifecycle(&self, level: LogLevel, message: &str) {
         self.starter.log(level, &self.script, &self.redact(message));
     }

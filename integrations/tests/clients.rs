@@ -9,7 +9,6 @@ fn project_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// Runs tests in a folder of the project.
 fn run_tests(folder: &str, mut command: Command) {
     let output = command.current_dir(project_root().join(folder)).output();
     let output = output.unwrap_or_else(|error| panic!("{command:?} in {folder}: {error}"));

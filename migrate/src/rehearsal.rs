@@ -75,7 +75,6 @@ pub(crate) fn values_may_match(input: &Json, plan: &Change, attribute: &str) -> 
     has_same_size && given.iter().all(|given| available.iter().any(|it| is_equal(given, it)))
 }
 
-/// The error for a rehearsal that failed.
 pub(crate) fn rehearsal_error(error: &Error) -> Error {
     Error::new(format!("no state was written, because the rehearsal failed. {error}"))
         .hint("fix the error and run this command again, or pass --accept-changes to write the state anyway")

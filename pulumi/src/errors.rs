@@ -146,7 +146,6 @@ pub(crate) fn format_errors(diagnostics: &Diagnostics, names: &ObjectNames) -> V
     diagnostics.errors().map(|diagnostic| format_diagnostic(diagnostic, names)).collect()
 }
 
-/// Formats a diagnostic.
 pub(crate) fn format_diagnostic(diagnostic: &Diagnostic, names: &ObjectNames) -> String {
     let mut text = diagnostic.summary.clone();
     if !diagnostic.detail.is_empty() && diagnostic.detail != diagnostic.summary {
@@ -158,7 +157,6 @@ pub(crate) fn format_diagnostic(diagnostic: &Diagnostic, names: &ObjectNames) ->
     text + &property_suffix(&diagnostic.attribute, names)
 }
 
-/// Formats a protocol violation.
 pub(crate) fn format_violation(violation: &Violation, names: &ObjectNames) -> String {
     format!(
         "{}: {}{}. This is a bug in the provider; please report it to its developers",
@@ -177,7 +175,6 @@ fn property_suffix(path: &Path, names: &ObjectNames) -> String {
     if path.is_root() { String::new() } else { format!("{PROPERTY_LABEL}{path}`)") }
 }
 
-/// Joins several messages into one.
 pub(crate) fn join_messages(texts: &[String]) -> String {
     match texts {
         [only] => only.clone(),

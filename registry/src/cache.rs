@@ -64,7 +64,6 @@ pub(crate) struct Entry {
     fallback: Fallback,
 }
 
-/// The state of an entry.
 #[derive(Debug)]
 pub(crate) enum EntryState {
     /// The provider is installed and matches its record.

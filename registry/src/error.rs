@@ -218,7 +218,6 @@ fn format_hashes(hashes: &[PackageHash]) -> String {
     texts.join(", ")
 }
 
-/// Describes the requested versions.
 fn describe_requirement(address: &ProviderAddress, constraint: &VersionConstraint) -> String {
     match constraint.exact() {
         Some(version) => format!("{address} {version}"),

@@ -253,7 +253,6 @@ impl Installer {
         })
     }
 
-    /// Selects the version.
     async fn select_version(
         &self,
         requirement: &Requirement,

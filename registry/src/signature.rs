@@ -104,7 +104,6 @@ fn signatures(bytes: &[u8]) -> Result<Vec<Signature>, KeyError> {
     Ok(read)
 }
 
-/// Formats a key ID.
 fn format_key_id(key: &impl pgp::types::KeyDetails) -> String {
     key.legacy_key_id().to_string().to_uppercase()
 }

@@ -75,7 +75,6 @@ pub(crate) enum Content {
 }
 
 impl Content {
-    /// For messages.
     pub(crate) fn location(&self) -> String {
         match self {
             Self::Download { url, .. } => crate::http::display_url(url),
@@ -85,7 +84,6 @@ impl Content {
 }
 
 impl Source {
-    /// For messages.
     pub(crate) fn location(&self) -> String {
         match self {
             Self::Registry(registry) => format!("the registry {}", registry.host()),
@@ -126,7 +124,6 @@ impl Source {
     }
 }
 
-/// Parses a JSON document.
 fn parse<'b, T: serde::Deserialize<'b>>(document: &'b crate::http::Document) -> Result<T, InstallError> {
     serde_json::from_slice(&document.body).map_err(|error| response_error(&document.url, error.to_string()))
 }

@@ -47,7 +47,6 @@ impl Entry {
     }
 }
 
-/// Writes a zip.
 pub(super) fn write_zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
     let mut zip = zip::ZipWriter::new(create(archive)?);
     for entry in entries {
@@ -62,7 +61,6 @@ pub(super) fn write_zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
     zip.finish()?.flush()
 }
 
-/// Writes a compressed tar.
 pub(super) fn write_tar_gz(archive: &Path, entries: &[Entry]) -> io::Result<()> {
     let mut tar = tar::Builder::new(GzEncoder::new(create(archive)?, Compression::best()));
     for entry in entries {

@@ -30,7 +30,6 @@ pub(super) enum ProviderLocation {
     Running(Reattach),
 }
 
-/// A resolved provider.
 #[derive(Debug)]
 pub(super) struct ResolvedProvider {
     /// The display name, such as `hashicorp/random 3.6.3`.

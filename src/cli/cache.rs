@@ -22,7 +22,6 @@ enum Command {
     Clean,
 }
 
-/// Runs the subcommand.
 pub(super) fn run(arguments: &Arguments) -> ExitCode {
     super::print_outcome(report(&arguments.command))
 }

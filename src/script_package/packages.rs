@@ -271,7 +271,6 @@ impl DescribedPackage {
     }
 }
 
-/// The permissions that each script requests.
 fn requested_permissions(package: &ScriptPackage) -> BTreeMap<String, Vec<String>> {
     let asking = package.scripts.iter().filter(|script| !script.asks.is_empty());
     asking.map(|script| (script.file.clone(), script.asks.clone())).collect()

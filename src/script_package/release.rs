@@ -58,7 +58,6 @@ impl Release {
         self.removed = placeholders(&self.package, earlier, &SkippedFiles::new());
     }
 
-    /// The provider to serve to Terraform.
     pub(crate) fn terraform_provider(&self, runtime: Runtime) -> Result<Arc<dyn Provider>, TypedError> {
         guarded_provider(&self.package, &self.removed, &SkippedFiles::new(), runtime)
     }

@@ -19,7 +19,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Limits the wait for a pipe that a surviving process keeps open.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The output of a script.
 #[derive(Debug)]
 pub(crate) struct Output {
     pub stdout: String,

@@ -19,7 +19,6 @@ pub(crate) enum ResponseValidation {
     Disabled,
 }
 
-/// The parsed contracts.
 pub(crate) struct Contracts {
     /// The methods, by contract and name.
     methods: BTreeMap<(&'static str, String), Method>,

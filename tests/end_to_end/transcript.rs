@@ -38,7 +38,6 @@ pub(crate) fn write(steps: &[Step]) -> String {
     steps.iter().map(step).collect::<Vec<_>>().join("\n")
 }
 
-/// The steps by name.
 pub(crate) fn index_by_name(steps: Vec<Step>) -> BTreeMap<String, Step> {
     steps.into_iter().map(|step| (step.name.clone(), step)).collect()
 }
@@ -52,7 +51,6 @@ pub(crate) enum Order {
     None,
 }
 
-/// The comparison options.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CompareOptions {
     /// Whether the order of lines is significant.

@@ -29,7 +29,6 @@ pub(crate) struct Options {
     keep: bool,
 }
 
-/// The setup for one host.
 struct HostSetup<'stage> {
     tools: &'stage Paths,
     /// The denobridge executable.
@@ -41,7 +40,6 @@ struct HostSetup<'stage> {
     verbose: bool,
 }
 
-/// Runs the demo.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let tools = install(project, options)?;
     let binary = project.build_binary(Profile::Dev)?;

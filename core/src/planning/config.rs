@@ -252,7 +252,6 @@ fn with_type(value: &Value, ty: Type) -> Value {
     retyped.with_marks(value.marks())
 }
 
-/// The type with its article.
 fn with_article(ty: &Type) -> String {
     match ty {
         Type::Object(_) => "an object".to_owned(),

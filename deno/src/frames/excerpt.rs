@@ -43,7 +43,6 @@ fn window(shown: &str, start: usize, end: usize) -> String {
     format!("{}{}{}", dots(start > 0), shown[start..end].trim(), dots(end < shown.len()))
 }
 
-/// The redacted form of a line.
 #[derive(Default)]
 struct RedactedLine {
     kept: String,

@@ -111,7 +111,6 @@ impl Request {
         }
     }
 
-    /// Converts an error response.
     pub(super) fn convert_error(&self, status: u16, body: &str, secrets: &Secrets) -> RpcError {
         if status == NOT_FOUND && self.is_optional() {
             let message = format!("route /{} not found", self.path);

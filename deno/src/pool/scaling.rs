@@ -53,7 +53,6 @@ impl ScalingStats {
         self.last_start = now;
     }
 
-    /// Records that a call finished.
     pub(super) fn record_completion(&mut self, calls_wait: bool, now: Instant) {
         if calls_wait {
             self.interval = (self.interval * 3 + now.duration_since(self.last_free)) / 4;

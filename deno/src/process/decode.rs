@@ -43,7 +43,6 @@ fn dispatch(frame: Frame, shared: &Shared, limit: usize) {
     }
 }
 
-/// A decoder for log output.
 pub(super) fn log_decoder() -> impl FnMut(&Shared, &[u8]) {
     let (mut lines, mut levels) = (Lines::default(), LevelParser::default());
     move |shared, bytes| {

@@ -6,7 +6,6 @@ use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-/// A received request.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RecordedRequest {
     pub(crate) path: String,

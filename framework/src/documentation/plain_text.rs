@@ -33,7 +33,6 @@ fn strip_inline_markup(line: &str) -> String {
     text
 }
 
-/// Parses an inline code span.
 fn parse_code_span(rest: &str) -> Option<(String, &str)> {
     let (inside, after) = rest.strip_prefix('`')?.split_once('`')?;
     Some((inside.to_owned(), after))

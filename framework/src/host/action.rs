@@ -19,7 +19,6 @@ pub struct ActionHost<'h> {
     pub(super) component: Component<'h>,
 }
 
-/// The collected events of an action.
 struct ActionEvents {
     progress: Vec<String>,
     diagnostics: Diagnostics,

@@ -12,7 +12,6 @@ use denobridge_core::planning::rules::{self, Rule, Violation};
 use super::component::decode_value;
 use super::{Exchange, Host, Report, ResourceHost};
 
-/// The diagnostic for a request that returned no response.
 pub(super) fn no_response_error(procedure: &str, error: &CallError) -> Diagnostic {
     Diagnostic::error("Provider request failed", format!("The {procedure} request failed: {error}."))
 }

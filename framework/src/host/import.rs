@@ -102,7 +102,6 @@ impl ResourceHost<'_> {
         Step { value, report }
     }
 
-    /// Extracts the single imported object.
     fn single_imported_object(
         &self,
         exchange: Exchange,

@@ -32,7 +32,6 @@ pub struct ListedObject {
     pub object: Option<Value>,
 }
 
-/// The collected results.
 #[derive(Default)]
 struct CollectedResults {
     objects: Vec<ListedObject>,

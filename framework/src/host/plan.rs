@@ -26,7 +26,6 @@ pub struct Plan {
     pub(super) identity: Option<Value>,
 }
 
-/// The inputs of a plan.
 pub(super) struct PlanInputs<'s> {
     pub(super) prior: Value,
     pub(super) private: Bytes,
@@ -35,7 +34,6 @@ pub(super) struct PlanInputs<'s> {
     pub(super) planned_private: Bytes,
 }
 
-/// The result of one plan request.
 pub(super) struct PlanResult {
     pub(super) planned: Value,
     pub(super) private: Bytes,

@@ -45,7 +45,6 @@ async fn try_call(server: &Server, call: &Call, request: CallFunctionRequest) ->
     Ok(result.into())
 }
 
-/// Decodes and validates the arguments.
 fn decode_arguments(
     name: &str,
     signature: &FunctionSignature,

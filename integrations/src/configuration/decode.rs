@@ -19,7 +19,6 @@ use crate::Hook;
 /// The top-level keys.
 const FILE_KEYS: &[&str] = &["integration", "report"];
 
-/// The keys of an integration.
 const INTEGRATION_KEYS: &[&str] = &[
     "name",
     "command",
@@ -39,10 +38,8 @@ const INTEGRATION_KEYS: &[&str] = &[
     "settings",
 ];
 
-/// The keys of the `report` table.
 const REPORT_KEYS: &[&str] = &["directory", "values"];
 
-/// The keys of the `scope` table.
 const SCOPE_KEYS: &[&str] = &["providers"];
 
 /// Decodes a document. `directory` contains its file.

@@ -37,7 +37,6 @@ pub(super) struct Table {
     pub(super) members: Vec<TableEntry>,
 }
 
-/// A table entry.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct TableEntry {
     pub(super) key: String,

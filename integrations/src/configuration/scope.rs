@@ -22,7 +22,6 @@ impl Integration {
     }
 }
 
-/// Whether `entry` names the provider.
 pub(crate) fn matches(entry: &str, provider: &str) -> bool {
     let (entry, provider) = (entry.to_lowercase(), provider.to_lowercase());
     let entry = Identity::parse(&entry);

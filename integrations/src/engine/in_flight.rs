@@ -16,7 +16,6 @@ struct State {
     is_cut_off: AtomicBool,
 }
 
-/// A guard for one in-flight call.
 pub(crate) struct CallGuard {
     state: Arc<State>,
     cancellation: CancellationToken,
@@ -29,7 +28,6 @@ impl InFlightCalls {
         CallGuard { state: Arc::clone(&self.0), cancellation: call.cancellation().clone() }
     }
 
-    /// Marks the work as interrupted.
     pub(crate) fn mark_interrupted(&self) {
         self.0.is_cut_off.store(true, Ordering::SeqCst);
     }

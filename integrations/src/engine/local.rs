@@ -313,7 +313,6 @@ impl LocalEngine {
         written.ok()
     }
 
-    /// Applies the effect of one response.
     fn apply_response(
         &self,
         question: &HookCall<'_>,

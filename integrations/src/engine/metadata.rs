@@ -8,7 +8,6 @@ use serde_json::{Map, Value as Json};
 
 /// The longest key, in bytes.
 const MAX_KEY_BYTES: usize = 64;
-/// The maximum nesting depth.
 const MAX_DEPTH: usize = 8;
 /// The maximum size per result, in bytes of JSON.
 const MAX_RESULT_BYTES: usize = 16 << 10;

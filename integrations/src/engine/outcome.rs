@@ -82,7 +82,6 @@ impl Effect {
     }
 }
 
-/// The table of effects.
 pub(crate) fn response_effect(
     integration: &Integration,
     place: HookPosition,

@@ -157,7 +157,6 @@ impl Hooks {
         self.stages.lock().end();
     }
 
-    /// Builds the completion event for a stage.
     fn completion_event(&self, stage: Stage) -> Option<StageEvent> {
         let (counts, took) = self.stages.lock().progress()?;
         Some(StageEvent {

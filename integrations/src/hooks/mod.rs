@@ -164,7 +164,6 @@ impl Hooks {
         self.engine.may_need_hooks(&[Hook::PrePlan, Hook::PostPlan], &self.provider.address)
     }
 
-    /// Calls an instance hook.
     async fn call_hook(
         &self,
         call: &Call,
@@ -270,7 +269,6 @@ impl Hooks {
     }
 }
 
-/// Whether a call failed or returned error diagnostics.
 fn has_failed<T>(answer: Result<&T, &CallError>, diagnostics: impl Fn(&T) -> &Diagnostics) -> bool {
     answer.map_or(true, |answer| diagnostics(answer).has_errors())
 }

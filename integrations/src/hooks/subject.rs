@@ -16,7 +16,6 @@ use crate::protocol::{AddressSource, HostKind, Resource, State};
 use crate::redaction::{self, KnownSecrets, View};
 use crate::state_file::{Address, Addresses};
 
-/// The subject of a request.
 pub(super) struct RequestSubject {
     pub(super) resource: Resource,
     pub(super) label: Label,

@@ -50,7 +50,6 @@ impl ChildLog {
         self.stderr.clear();
     }
 
-    /// Logs a line of stderr.
     pub(super) fn log_stderr(&self, line: &[u8]) {
         // Deno prints the URL of a remote script, which may contain credentials.
         let line = redact_urls(&self.known.scrub(&String::from_utf8_lossy(line)));
@@ -94,7 +93,6 @@ impl ChildLog {
         self.sink.log(level, &self.module, line, &[]);
     }
 
-    /// Recent stderr output.
     pub(super) fn recent_stderr(&self) -> Vec<String> {
         self.stderr.last(RECENT_LINES)
     }

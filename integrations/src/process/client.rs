@@ -77,7 +77,6 @@ struct StartupTask {
     task: AbortHandle,
 }
 
-/// A process that is ready.
 #[derive(Clone)]
 struct ReadyProcess {
     session: Arc<Session>,
@@ -458,7 +457,6 @@ impl LaunchSettings {
     }
 }
 
-/// Reads the result of a hook.
 fn parse_hook_result(method: &str, result: Json, known: &KnownSecrets) -> Result<HookResult, Failure> {
     serde_json::from_value(result).map_err(|error| {
         let what = format!("invalid response to `{method}`: {}", excerpt(error.to_string().as_bytes(), known));

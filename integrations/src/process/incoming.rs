@@ -65,7 +65,6 @@ fn deserialize_present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Res
     Json::deserialize(deserializer).map(Some)
 }
 
-/// Reads a line.
 pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> Incoming {
     let line = line.trim_ascii();
     match line.first() {

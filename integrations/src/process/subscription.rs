@@ -24,7 +24,6 @@ pub(super) struct Subscription {
     pub(super) unknown: Vec<String>,
 }
 
-/// A set of hooks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct HookSet(u32);
 
@@ -152,7 +151,6 @@ impl Subscription {
     }
 }
 
-/// The warning for subscriptions to unknown hooks.
 pub(super) fn unknown_hooks_warning(unknown: &[String]) -> Option<String> {
     (!unknown.is_empty()).then(|| format!("ignoring subscriptions to unknown hooks: `{}`", unknown.join("`, `")))
 }

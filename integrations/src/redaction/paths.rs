@@ -64,7 +64,6 @@ impl Step<'_> {
     }
 }
 
-/// Appends something in brackets.
 fn append_bracketed(path: &mut String, what: &impl Display) {
     // Writing to a `String` cannot fail.
     let _ = write!(path, "[{what}]");

@@ -71,7 +71,6 @@ impl Report {
         Self { path, file: Mutex::default(), error: OnceLock::new(), has_warned: AtomicBool::new(false), log }
     }
 
-    /// Appends an event.
     pub(crate) fn append_event(&self, hook: Hook, request: u64, subject: &str, params: &impl Serialize) {
         #[derive(Serialize)]
         struct Line<'a, P> {
@@ -85,7 +84,6 @@ impl Report {
         self.write(&Line { kind: "event", time: unix_time(), hook, request: request_id(request), subject, params });
     }
 
-    /// Appends a response.
     pub(crate) fn append_response(&self, answer: &ResponseRecord<'_>) {
         #[derive(Serialize)]
         struct Line<'a> {

@@ -2,7 +2,6 @@
 
 use crate::protocol::Operation;
 
-/// Returns the operation that the arguments request.
 pub(crate) fn infer_operation(arguments: &[String]) -> Operation {
     let words = || arguments.iter().map(String::as_str).filter(|argument| !argument.starts_with('-'));
     let has = |flag: &str| {

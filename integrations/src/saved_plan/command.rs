@@ -95,7 +95,6 @@ impl PlanCommand {
         self.root_module().join(self.file())
     }
 
-    /// The name of the program.
     pub(crate) fn program_name(&self) -> String {
         self.program.file_stem().unwrap_or_default().to_string_lossy().into_owned()
     }

@@ -16,7 +16,6 @@ use crate::run_state::RunFolder;
 /// The file in the run's folder.
 const ENDPOINT_FILE: &str = "wrapper.json";
 
-/// The socket beside it.
 #[cfg(unix)]
 const SOCKET_FILE: &str = "wrapper.sock";
 

@@ -57,7 +57,6 @@ struct Connection {
     log: OnceLock<Arc<dyn LogSink>>,
 }
 
-/// Pending requests, each with its log.
 type PendingRequests = Calls<HookResponse, String, Option<Arc<dyn LogSink>>>;
 
 impl RemoteEngine {
@@ -185,7 +184,6 @@ impl RemoteEngine {
         }
     }
 
-    /// Closes the connection.
     pub(crate) async fn close(&self) {
         if let Some(Ok(connection)) = self.connection.get() {
             connection.outbox.close();

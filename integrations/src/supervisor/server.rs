@@ -395,7 +395,6 @@ impl Shared {
         self.operation.handle_stage(peer, stage, log).await
     }
 
-    /// Calls an instance hook.
     async fn call_hook(&self, peer: &Peer, ask: HookRequest, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
         let Some(mut ask) = self.reviews.intercept(&peer.host, ask) else { return Ok(Outcome::default()) };
         let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut ask.secrets));

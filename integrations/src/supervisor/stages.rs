@@ -67,7 +67,6 @@ struct Hosts {
     has_reviewed: bool,
 }
 
-/// The progress of one host.
 struct HostProgress {
     /// The run and host, as reported by the first provider.
     run: Run,
@@ -106,7 +105,6 @@ struct StartEvent {
     refusal: Option<Diagnostics>,
 }
 
-/// A stage.
 struct StageProgress {
     began: Instant,
     pass: u32,

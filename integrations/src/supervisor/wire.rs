@@ -24,13 +24,10 @@ pub(super) const PROTOCOL_VERSION: u32 = 3;
 /// The maximum line length in bytes, which fits several views of the largest event.
 pub(super) const MAX_LINE_BYTES: usize = 128 << 20;
 
-/// The maximum number of secrets per line.
 const MAX_SECRETS_PER_LINE: usize = 500;
 
-/// The handshake timeout.
 pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The heartbeat interval.
 pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// From a provider process.
@@ -147,7 +144,6 @@ pub(super) struct StageRequest {
     pub(super) is_test: bool,
 }
 
-/// The response to a request.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct HookResponse {
     pub(super) id: u64,
@@ -157,7 +153,6 @@ pub(super) struct HookResponse {
     pub(super) fault: Option<String>,
 }
 
-/// A diagnostic.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct WireDiagnostic {
     is_error: bool,
@@ -281,7 +276,6 @@ pub(super) fn secret_batches(known: &KnownSecrets, cursor: &mut usize) -> Vec<Ve
     known.export_shared(cursor).chunks(MAX_SECRETS_PER_LINE).map(<[Secret]>::to_vec).collect()
 }
 
-/// A message as a line.
 pub(super) fn encode_line(message: &impl Serialize) -> Vec<u8> {
     // Cannot fail: all map keys are strings.
     let mut line = serde_json::to_vec(message).unwrap_or_default();

@@ -69,7 +69,6 @@ fn variable_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
     files
 }
 
-/// The value of an expression.
 #[derive(Clone)]
 pub(crate) struct EvaluatedValue {
     pub value: Json,

@@ -20,7 +20,6 @@ const RESERVED: &str = "abstract and any arguments as assert async await b64enco
 /// Keys can be long, such as URLs. The end tells them apart best.
 const MAX_KEY_LENGTH: usize = 24;
 
-/// Identifiers without the reserved ones.
 pub(super) fn reserved_identifiers() -> Identifiers {
     let mut identifiers = Identifiers::default();
     RESERVED.split(' ').for_each(|word| identifiers.reserve(word));

@@ -4,7 +4,6 @@ use std::io;
 
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// The minimum size of a read.
 const MIN_READ_SIZE: usize = 16 << 10;
 /// The capacity that the buffer shrinks to after a long line.
 const RETAINED_CAPACITY: usize = 64 << 10;

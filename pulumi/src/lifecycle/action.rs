@@ -176,7 +176,6 @@ impl EngineRequest {
     }
 }
 
-/// The converted inputs of an action.
 struct ActionInputs {
     config: Value,
     /// The triggers, which are not sent to the provider.

@@ -54,7 +54,6 @@ impl EngineRequest {
         Ok(identity)
     }
 
-    /// Encodes an identity for storage.
     pub(super) fn encode_identity(&self, identity: Option<&Value>) -> Option<StoredIdentity> {
         let (schema, identity) = (self.identity_schema()?, identity?);
         let raw = json::to_json(identity, &schema.implied_type()).ok()?;

@@ -59,7 +59,6 @@ impl Subject {
     }
 }
 
-/// The timeouts of an operation.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timeouts {
     /// The `customTimeouts` value, or `None` for no timeout.
@@ -128,7 +127,6 @@ impl EngineRequest {
         }
     }
 
-    /// A function call.
     pub(crate) fn for_function(
         package: Arc<LoadedPackage>,
         token: String,
@@ -370,12 +368,10 @@ impl EngineRequest {
         format!("provider {}: {}", self.package.served.name, self.translate_message(reason))
     }
 
-    /// A failure for these reasons.
     pub(crate) fn provider_failure(&self, reasons: &[String]) -> Failure {
         Failure::Provider(self.format_message(&join_messages(reasons)))
     }
 
-    /// Formats protocol violations.
     pub(crate) fn format_violations(&self, violations: &[Violation]) -> Vec<String> {
         dedup_messages(violations.iter().map(|violation| format_violation(violation, self.fields())))
     }

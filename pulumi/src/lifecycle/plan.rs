@@ -139,7 +139,6 @@ impl EngineRequest {
         }
     }
 
-    /// Encodes a state for storage.
     pub(crate) fn encode_state(&self, state: &PriorState) -> Result<AppliedResource, Failure> {
         let kept = StateMetadata {
             schema_version: self.schema()?.version,
@@ -208,7 +207,6 @@ impl EngineRequest {
     }
 }
 
-/// A resource that exists.
 #[derive(Clone, Debug)]
 pub(crate) struct AppliedResource {
     pub(crate) id: String,

@@ -22,7 +22,6 @@ use crate::translate::inputs;
 /// The Go bridge's placeholder when `id` is missing or is not a string.
 const GO_BRIDGE_MISSING_ID: &str = "missing ID";
 
-/// The result of a read.
 pub(crate) struct ReadResult {
     pub(crate) applied: AppliedResource,
     pub(crate) inputs: PropertyMap,

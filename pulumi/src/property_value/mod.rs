@@ -239,13 +239,11 @@ impl PropertyValue {
 pub(crate) struct ErrorPath(Vec<PropertyStep>);
 
 impl ErrorPath {
-    /// Prepends a property name.
     pub(crate) fn prepend_key(mut self, name: &str) -> Self {
         self.0.push(PropertyStep::Name(name.into()));
         self
     }
 
-    /// Prepends an array index.
     pub(crate) fn prepend_index(mut self, index: usize) -> Self {
         self.0.push(PropertyStep::Index(index));
         self

@@ -156,14 +156,12 @@ fn decode_list(mut buffer: Bytes, depth: usize) -> Result<ListValue, DecodeError
     Ok(ListValue { values })
 }
 
-/// Returns the bytes of an embedded message.
 fn read_message(wire_type: WireType, buffer: &mut impl Buf) -> Result<Bytes, DecodeError> {
     let mut message = Bytes::new();
     encoding::bytes::merge(wire_type, &mut message, buffer, DecodeContext::default())?;
     Ok(message)
 }
 
-/// Skips an unknown field.
 fn skip_unknown_field(tag: u32, wire_type: WireType, buffer: &mut impl Buf) -> Result<(), DecodeError> {
     encoding::skip_field(wire_type, tag, buffer, DecodeContext::default())
 }

@@ -14,7 +14,6 @@ static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
     DescriptorPool::decode(descriptors).map_err(|error| error.to_string())
 });
 
-/// The target of a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct CallTarget {
     /// The type of resource, or the function.

@@ -88,7 +88,6 @@ pub(super) fn number(double: f64) -> Json {
     inputs::exact(double).map_or(Json::Null, |number| json::number(&number))
 }
 
-/// Serializes JSON.
 pub(super) fn to_bytes(raw: Map<String, Json>) -> bytes::Bytes {
     Json::Object(raw).to_string().into_bytes().into()
 }

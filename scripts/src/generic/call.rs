@@ -229,7 +229,6 @@ impl<'c> ScriptCall<'c> {
         self.operation.call_failed(error, advice)
     }
 
-    /// The diagnostic for an invalid response.
     pub(super) fn invalid_response(&self, wrong: &InvalidResponse) -> Diagnostic {
         self.operation.invalid_response(&redact_urls(&self.spec.script), wrong)
     }

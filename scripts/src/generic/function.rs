@@ -124,7 +124,6 @@ async fn call(context: &Context, scripts: Arc<Scripts>, object: &Value) -> Resul
     response.value("result", &Value::null(Type::Dynamic)).map_err(|wrong| said(call.invalid_response(&wrong)))
 }
 
-/// The error for a failed call.
 fn call_error(error: &ScriptError, owner: Option<&dyn HintProvider>) -> FunctionError {
     let advice = owner.and_then(|owner| owner.hint(error)).or_else(|| error_hint(error));
     let advice = advice.map(|advice| format!("\n\n{advice}")).unwrap_or_default();

@@ -13,7 +13,6 @@ use denobridge_deno::object_id;
 
 const EXAMPLE: &str = r#"{"id": "the-object", "path": "./script.ts", "permissions": {"allow": ["read"]}}"#;
 
-/// A parsed import ID.
 #[derive(Debug)]
 pub(super) struct ImportId {
     /// The attributes that the ID sets. All others are null.

@@ -69,7 +69,6 @@ async fn list(context: &Context, query: ListQuery, found: &ListSink) -> Result<D
     }
 }
 
-/// The objects of a page.
 fn page_objects(call: &ScriptCall<'_>, response: &Response) -> Result<Vec<Json>, Diagnostic> {
     match response.get("objects") {
         Some(Json::Array(objects)) => Ok(objects.clone()),

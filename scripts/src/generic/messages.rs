@@ -94,7 +94,6 @@ impl ScriptMethod {
         }
     }
 
-    /// An error diagnostic for this method.
     pub(super) fn error(self, detail: impl Into<String>) -> Diagnostic {
         Diagnostic::error(self.summary(), detail)
     }
@@ -126,7 +125,6 @@ impl ScriptMethod {
         }
     }
 
-    /// The diagnostic for an invalid response.
     pub(super) fn invalid_response(self, script: &str, wrong: &InvalidResponse) -> Diagnostic {
         self.error(format!(
             "Script {script} returned an invalid response to \"{}\": {wrong}.\n\n\

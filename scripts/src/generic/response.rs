@@ -63,7 +63,6 @@ impl fmt::Display for JsonKind {
     }
 }
 
-/// The fields of a response.
 #[derive(Debug, Default)]
 pub(super) struct Response(Map<String, Json>);
 
@@ -102,7 +101,6 @@ impl Response {
         self.0.get(member).filter(|json| !json.is_null())
     }
 
-    /// A string field.
     pub(super) fn get_str(&self, member: &str) -> Result<Option<&str>, InvalidResponse> {
         self.get(member).map(|json| json.as_str().ok_or_else(|| type_mismatch(member, "a string", json))).transpose()
     }

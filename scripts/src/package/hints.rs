@@ -11,7 +11,6 @@ use super::{ScriptPackage, fallback};
 use crate::generic::{HintProvider, provider_schema};
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
-/// Builds the hints for one package.
 #[derive(Clone, Debug)]
 pub(super) struct PackageHints {
     package: String,

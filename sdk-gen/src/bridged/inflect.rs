@@ -52,7 +52,6 @@ const IRREGULAR: &[(&str, &str)] = &[
 const IRREGULAR_SINGULARS: &[(&str, &str)] =
     &[("foe", "foes"), ("wave", "waves"), ("curve", "curves"), ("cache", "caches")];
 
-/// Uninflected names.
 const UNINFLECTED: &str = "amoyese bison borghese bream breeches britches buffalo cantus carp chassis clippers cod coitus \
                          congoese contretemps corps debris diabetes djinn eland elk equipment faroese flounder \
                          foochowese gallows genevese genoese gilbertese graffiti headquarters herpes hijinks \
@@ -62,7 +61,6 @@ const UNINFLECTED: &str = "amoyese bison borghese bream breeches britches buffal
                          shavese shears siemens species swine testes trousers trout tuna vermontese wenchowese whiting \
                          wildebeest yengeese";
 
-/// Suffixes of uninflected names.
 const UNINFLECTED_SUFFIXES: &[&str] =
     &["media", "nese", "rese", "lese", "mese", "deer", "fish", "measles", "ois", "pox", "sheep"];
 
@@ -323,7 +321,6 @@ fn singularize_taxes(name: &str) -> Option<String> {
     Some(out)
 }
 
-/// Strips a suffix, ignoring case.
 fn strip_suffix_ignore_case<'n>(name: &'n str, ending: &str) -> Option<&'n str> {
     let at = name.len().checked_sub(ending.len())?;
     let (before, end) = name.split_at_checked(at)?;

@@ -94,7 +94,6 @@ fn dotnet_namespace(package: &str) -> String {
     package.split('-').map(capitalize).collect()
 }
 
-/// The last segment of a token.
 pub(crate) fn last_segment(token: &str) -> &str {
     token.rsplit(':').next().unwrap_or(token)
 }

@@ -110,7 +110,6 @@ impl UnionWidener<'_> {
         }
     }
 
-    /// The tokens reachable from these types.
     fn reachable_tokens(&self, types: Vec<&TypeSpec>) -> BTreeSet<String> {
         let (mut reached, mut left) = (BTreeSet::new(), types);
         while let Some(ty) = left.pop() {

@@ -71,7 +71,6 @@ pub(crate) fn build_function(
     Ok(Arc::new(ComponentNames { kind, token, type_name, fields, own, parameters, returns, id }))
 }
 
-/// A component's Pulumi-only inputs.
 pub(crate) fn pulumi_only_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
     let input = |terraform: &str, pulumi: &str, shape: Shape| Field {
         optional: true,

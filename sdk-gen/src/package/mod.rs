@@ -238,7 +238,6 @@ fn resource_spec(
     })
 }
 
-/// Describes a component in messages.
 fn describe_component(names: &ComponentNames) -> String {
     format!("{} {}", names.kind, names.type_name)
 }
@@ -265,7 +264,6 @@ pub(crate) fn describe_pulumi_only(mut own: Properties) -> Properties {
     own
 }
 
-/// The description of a Pulumi-only input.
 fn pulumi_only_description(name: &str) -> String {
     match name {
         native::TRIGGERS => {

@@ -24,7 +24,6 @@ enum Content {
 type Generator = dyn Fn() -> Result<String, GenerateError> + Send + Sync + RefUnwindSafe;
 
 impl PackageSchema {
-    /// Serializes the schema of the named package.
     pub(crate) fn from_spec(package: &str, specification: &impl Serialize) -> Result<Self, SchemaError> {
         serde_json::to_string(specification).map(Self::from_text).map_err(|error| SchemaError::json(package, &error))
     }

@@ -203,7 +203,6 @@ fn read_lock(path: &Path) -> Result<Lock, BuildError> {
     Lock::read(path).map_err(read_error(path))
 }
 
-/// Converts an error from reading `path`.
 pub(super) fn read_error(path: &Path) -> impl FnOnce(std::io::Error) -> BuildError {
     failed_to(format!("read {}", path.display()))
 }

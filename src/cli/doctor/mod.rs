@@ -16,7 +16,6 @@ use super::hosts::{HostError, Machine};
 #[derive(Debug, Args)]
 pub(super) struct Arguments {}
 
-/// The status of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum CheckStatus {
     /// The check passed.

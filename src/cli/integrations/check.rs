@@ -151,7 +151,6 @@ async fn send_events(client: &Client, events: &Events) -> bool {
     is_well
 }
 
-/// Builds the `initialize` params.
 fn initialize_params(integration: &Integration, first: &Event) -> Initialize {
     let run = first.about.run.clone();
     let kind = run.host;

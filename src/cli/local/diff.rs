@@ -8,7 +8,6 @@ use denobridge_core::planning::same_value;
 
 use super::display;
 
-/// One changed attribute.
 #[derive(Debug, PartialEq)]
 pub(super) struct AttributeChange {
     /// `+`, `-` or `~`.

@@ -56,7 +56,6 @@ fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-/// Truncates long text.
 pub(crate) fn truncate(text: &str) -> String {
     match text.char_indices().nth(MAX_VALUE_CHARS) {
         None => text.to_owned(),

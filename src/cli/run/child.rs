@@ -94,7 +94,6 @@ fn isolate_process_group(_: &mut Command) -> bool {
     false
 }
 
-/// A received signal.
 #[derive(Clone, Copy, Debug)]
 #[cfg_attr(not(unix), allow(dead_code))]
 struct Signal {

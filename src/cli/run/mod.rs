@@ -148,7 +148,6 @@ async fn run_in_folder(
     Ok(final_exit_code(ended?, is_refused))
 }
 
-/// The final exit code.
 fn final_exit_code(ended: Termination, is_refused: bool) -> u8 {
     let Termination::Code(code) = ended else { return ended.code() };
     if is_refused && (code == 0 || code == EXIT_HAS_CHANGES) {

@@ -55,7 +55,6 @@ mod unix {
     }
 
     impl Pipe {
-        /// A new pipe.
         pub(in super::super) fn new() -> io::Result<Option<Self>> {
             let (reader, writer) = io::pipe()?;
             fcntl_setfl(&reader, fcntl_getfl(&reader)? | OFlags::NONBLOCK)?;

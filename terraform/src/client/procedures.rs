@@ -346,7 +346,6 @@ impl Provider for ForeignProvider {
     }
 }
 
-/// The diagnostic for a stream that ends with an error status.
 fn stream_error(what: &str, status: &Status) -> Diagnostics {
     let detail =
         format!("The connection to the provider closed with gRPC status {:?}: {}", status.code(), status.message());

@@ -90,7 +90,6 @@ impl Drop for Process {
     }
 }
 
-/// Formats an exit status.
 pub(super) fn format_exit_status(status: io::Result<ExitStatus>) -> String {
     match status {
         Ok(status) => status.to_string(),

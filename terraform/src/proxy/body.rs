@@ -95,7 +95,6 @@ pub(super) fn from_bytes(bytes: Bytes) -> Body {
     Body::new(Full::new(bytes))
 }
 
-/// Builds a response from headers, bytes and trailers.
 pub(super) fn build_response(head: response::Parts, bytes: Bytes, trailers: Option<HeaderMap>) -> Response {
     let body = match trailers {
         Some(trailers) => Body::new(Full::new(bytes).with_trailers(async move { Some(Ok(trailers)) })),

@@ -87,7 +87,6 @@ impl Relay {
 }
 
 impl Interceptor {
-    /// Handles a provider RPC.
     async fn handle_rpc(&self, procedure: &str, request: Request) -> Result<Response, Status> {
         match procedure {
             procedure if Self::is_observed(procedure) => self.handle_request(procedure, request).await,

@@ -34,7 +34,6 @@ pub(super) struct CachedSchema {
     pub components: Components,
 }
 
-/// The target of a call.
 pub(super) struct CallTarget<'a> {
     pub known: &'a CachedSchema,
     pub types: RequestTypes,

@@ -20,7 +20,6 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    /// Wraps a transport.
     pub(super) fn new(transport: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> Self {
         Self { transport: Box::new(transport), _counted: None }
     }

@@ -55,7 +55,6 @@ fn format_report(info: &PanicHookInfo<'_>, backtrace: &Backtrace) -> String {
     report
 }
 
-/// The text of a panic.
 pub(super) fn panic_message(payload: &(dyn std::any::Any + Send)) -> &str {
     payload
         .downcast_ref::<&'static str>()

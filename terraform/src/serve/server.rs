@@ -31,7 +31,6 @@ use crate::proto::plugin::grpc_stdio_server::GrpcStdioServer;
 use crate::proto::tfplugin5::provider_server::ProviderServer as ProviderServer5;
 use crate::proto::tfplugin6::provider_server::ProviderServer as ProviderServer6;
 
-/// The TLS handshake timeout.
 const TLS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of accepted connections queued for the server.

@@ -21,7 +21,6 @@ pub(super) fn ignore_interrupts() {
     });
 }
 
-/// Cancels `ending` on an interrupt.
 pub(super) fn cancel_on_interrupt(ending: CancellationToken) {
     let Ok(mut interrupts) = Signals::interrupts() else { return };
     tokio::spawn(async move {

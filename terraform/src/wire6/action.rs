@@ -52,7 +52,6 @@ pub(crate) fn invoke_action_event(event: InvokeActionEvent) -> pb::invoke_action
     }
 }
 
-/// The last event of an action.
 pub(crate) fn completed_event(messages: Diagnostics) -> pb::invoke_action::Event {
     pb::invoke_action::Event { r#type: Some(Type::Completed(Completed { diagnostics: diagnostics(messages) })) }
 }

@@ -19,7 +19,6 @@ pub(super) enum Change {
     Replace,
 }
 
-/// The desired state of the file.
 #[derive(Clone)]
 pub(super) struct DesiredFile {
     /// The path. Changing it replaces the file.
@@ -59,7 +58,6 @@ pub(super) fn subcommand(arguments: &[&str]) -> String {
     arguments.iter().take_while(is_word).copied().collect::<Vec<_>>().join(" ")
 }
 
-/// Runs the lifecycle.
 pub(super) fn run_lifecycle(host: &mut dyn Host) -> Result<()> {
     let first = host.folder().join("first.txt");
     let mut wanted = DesiredFile { path: first.clone(), content: "hello\n".to_owned(), mode: "0644".to_owned() };

@@ -26,7 +26,6 @@ pub(super) enum Outcome {
     Errors(Vec<String>),
 }
 
-/// The results for one package.
 pub(super) struct PackageResults<'a> {
     pub package: &'a Package,
     pub outcomes: BTreeMap<Language, Outcome>,

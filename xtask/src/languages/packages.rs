@@ -116,7 +116,6 @@ impl Package {
         workshop.path("sdks").join(&self.name).join(language.name())
     }
 
-    /// Whether there is an SDK for a language.
     pub(super) fn has_sdk(&self, language: Language) -> bool {
         self.refused.iter().all(|(refused, _)| *refused != language)
     }

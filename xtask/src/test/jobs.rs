@@ -18,7 +18,6 @@ pub(super) struct Job {
     command: Command,
 }
 
-/// A finished job.
 pub(super) struct FinishedJob {
     pub name: String,
     pub duration: Duration,

@@ -196,7 +196,6 @@ impl Provider for FakeProvider {
     }
 }
 
-/// Runs a case with a host of a provider.
 async fn with_host<T>(fake: FakeProvider, case: impl AsyncFnOnce(ResourceHost<'_>) -> T) -> (T, Vec<String>) {
     let asked = Arc::clone(&fake.asked);
     let host = Host::start(Arc::new(fake), HostOptions::default()).await.unwrap();

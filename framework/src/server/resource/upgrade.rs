@@ -74,7 +74,6 @@ async fn try_upgrade(
     Ok(UpgradeResourceStateResponse { upgraded_state, diagnostics: server.finalize(operation, &secrets, diagnostics) })
 }
 
-/// Applies all upgrade steps.
 fn apply_steps(entry: &ResourceEntry, steps: Vec<UpgradeStep>, stored: Json, type_name: &str) -> Outcome {
     match steps.into_iter().try_fold(stored, |state, step| step(state)) {
         Ok(state) => read_current_version(entry, state, type_name),

@@ -133,7 +133,6 @@ impl Generator {
         NestedBlock { name: name.into(), nesting, block, min_items, max_items }
     }
 
-    /// A known value of a type.
     fn known_value(&mut self, ty: &Type) -> Value {
         let count = self.next_below(3);
         match ty {

@@ -270,7 +270,6 @@ fn finish_operation<R: Resource>(
     Outcome { state: state.map(|state| state.to_value()), diagnostics }
 }
 
-/// Restores the precision of numbers in an outcome.
 fn restore_precision(given: &ExactValue, outcome: Outcome) -> Outcome {
     Outcome { state: outcome.state.map(|state| given.restore(state)), ..outcome }
 }

@@ -53,7 +53,6 @@ impl EngineRequest {
         Ok(PropertyMap::from([("results".to_owned(), PropertyValue::Array(results))]))
     }
 
-    /// Converts one list result.
     fn convert_list_result(&self, event: &ListResourceEvent, include_resource: bool) -> Result<PropertyMap, Failure> {
         let mut find = PropertyMap::from([("displayName".to_owned(), event.display_name.as_str().into())]);
         for field in self.result_fields() {

@@ -15,7 +15,6 @@ use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::outputs;
 
-/// The response to Invoke.
 #[derive(Debug)]
 pub(crate) enum InvokeOutcome {
     /// The result.

@@ -11,7 +11,6 @@ use crate::property_value::{PropertyMap, PropertyValue};
 use crate::state::names::nearest_terraform_name;
 use crate::state::raw;
 
-/// Applies a delta to the outputs.
 pub(super) fn apply_delta(delta: &Delta, outputs: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
     match delta {
         Delta::Object(delta) => recover_object(delta, outputs),

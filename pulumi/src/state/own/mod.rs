@@ -29,7 +29,6 @@ use crate::translate::inputs;
 /// The output that holds metadata about secret values.
 pub const SENSITIVE_META: &str = "__sensitive_meta";
 
-/// The current format version.
 const FORMAT_VERSION: u64 = 1;
 
 /// Builds the metadata records for a state.

@@ -115,7 +115,6 @@ fn warn_about_encoding(call: &Call, graph: &Graph<'_>, round: &Batch) {
     }
 }
 
-/// A running collector process.
 struct CollectorProcess {
     spawned: SpawnedProcess,
     reports: ReportReader<ChildStdout>,
@@ -194,7 +193,6 @@ impl CollectorProcess {
         Ok(Self { spawned, reports, tail, reading, _release: release })
     }
 
-    /// Reads the results for `count` scripts.
     async fn read_outcomes(&mut self, count: usize, limit: Duration) -> Result<Vec<Outcome>, EarlyStop> {
         let mut outcomes = Vec::new();
         let mut at_script = false;

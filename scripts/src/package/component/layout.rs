@@ -22,7 +22,6 @@ use crate::package::schema::{
 /// The attribute that makes a change of write-only props visible in a plan.
 pub(in crate::package) const SECRETS_VERSION: &str = "write_only_props_version";
 
-/// The schemas of a component.
 pub(in crate::package) struct ComponentSchemas<'s> {
     /// The script's path in the package.
     pub file: &'s str,
@@ -51,7 +50,6 @@ pub(in crate::package) struct Layout {
 pub(in crate::package) type OmittedProps = BTreeSet<String>;
 
 impl Layout {
-    /// Reads the schemas.
     pub(crate) fn from_schemas(outline: &ComponentSchemas<'_>) -> Result<Self, TypedError> {
         let part = |member: &'static str, schema: Option<&Json>| match schema {
             Some(schema) => read_object(schema, &SchemaLocation::new(outline.file, member)),

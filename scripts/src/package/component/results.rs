@@ -25,7 +25,6 @@ impl Component {
         validation::diagnostics(&problems.collect::<Vec<_>>())
     }
 
-    /// Applies defaults to a configuration.
     fn apply_defaults(&self, config: &Value) -> Value {
         object_with_defaults(&self.layout.props, config)
     }

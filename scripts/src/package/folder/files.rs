@@ -8,7 +8,6 @@ use globset::{GlobBuilder, GlobMatcher};
 use super::FolderError;
 use denobridge_deno::library::FOLDER as LIBRARY_FOLDER;
 
-/// The file extensions of scripts.
 const SCRIPT_EXTENSIONS: [&str; 4] = [".ts", ".mts", ".js", ".mjs"];
 
 /// More files than this suggest that the user specified the wrong directory.
@@ -67,7 +66,6 @@ pub(crate) fn is_pattern(name: &str) -> bool {
     name.contains(['*', '?', '[', '{'])
 }
 
-/// Whether a path stays in the folder that it starts from.
 fn stays_inside_folder(path: &str) -> bool {
     Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
 }

@@ -12,7 +12,6 @@ use super::pairing::{maximum_matching, pair_similar};
 use super::tree::{ABSENT, Key, elements, keys};
 use super::{Functions, Node};
 
-/// The kind of comparison.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Comparison {
     /// Are both values the same?

@@ -6,7 +6,6 @@ use denobridge_core::cty::{Path, PathStep};
 
 use super::shape::{Property, Shape};
 
-/// A resolved attribute path.
 #[derive(Clone, Debug, Default)]
 pub(in crate::package) struct ResolvedPath<'p> {
     pub path: Path,

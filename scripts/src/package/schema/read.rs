@@ -44,7 +44,6 @@ struct Reader<'d> {
     document: Document<'d>,
 }
 
-/// A parsed schema.
 struct ParsedSchema {
     shape: Shape,
     facts: SchemaMetadata,

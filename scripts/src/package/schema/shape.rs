@@ -49,7 +49,6 @@ pub(in crate::package) struct Property {
     pub facts: SchemaMetadata,
 }
 
-/// The metadata of a schema.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(in crate::package) struct SchemaMetadata {
     /// A description in Markdown.

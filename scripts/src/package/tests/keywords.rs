@@ -47,7 +47,6 @@ impl PackageFixture {
         state.unwrap()
     }
 
-    /// The parameters of the last call of a method.
     pub(super) fn last_params(&self, method: &str) -> Json {
         let calls = self.take_calls();
         serde_json::from_str(calls.iter().rev().find_map(|call| call.strip_prefix(method)).unwrap()).unwrap()

@@ -27,7 +27,6 @@ pub(super) struct Checker {
     properties: Vec<Property>,
 }
 
-/// A constraint violation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Violation {
     pub path: Path,

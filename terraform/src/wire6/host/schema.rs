@@ -283,7 +283,6 @@ fn parse_type(json: &[u8]) -> Result<Type, ErrorMessage> {
     type_json::decode(json).map_err(|error| format!("invalid type ({error})"))
 }
 
-/// Prefixes an error with the name of its parent.
 fn prefix_error(name: &str) -> impl Fn(ErrorMessage) -> ErrorMessage {
     move |fault| format!("{name}: {fault}")
 }

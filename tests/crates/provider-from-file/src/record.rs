@@ -19,7 +19,6 @@ use serde_json::{Map, Value as Json, json};
 /// The maximum length of a string that is logged in full, in bytes.
 const MAX_STRING_BYTES: usize = 1000;
 
-/// The layer.
 pub(crate) struct RecordingLayer {
     /// The wrapped provider.
     pub inner: Arc<dyn Provider>,

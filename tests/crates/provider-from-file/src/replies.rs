@@ -36,7 +36,6 @@ pub(crate) async fn await_reply<'r>(
     Some(reply)
 }
 
-/// The diagnostics of a response.
 pub(crate) fn reply_diagnostics(reply: Option<&Reply>) -> Diagnostics {
     reply.map(|reply| reply.diagnostics.iter().map(diagnostic).collect()).unwrap_or_default()
 }

@@ -262,7 +262,6 @@ impl ErasedEphemeralResource for TokenResource {
     }
 }
 
-/// Greets people.
 struct GreetAction(Arc<Journal>);
 
 #[async_trait]

@@ -145,7 +145,6 @@ fn null(ty: &Type) -> Option<pb::DynamicValue> {
     crate::to_wire(&Value::null(ty.clone()))
 }
 
-/// A state as it is stored.
 fn to_raw_state(state: &Option<pb::DynamicValue>, ty: &Type) -> Option<pb::RawState> {
     let value = DynamicValue::MessagePack(state.as_ref()?.msgpack.clone()).decode(ty).unwrap();
     let json = json::to_json(&value, ty).unwrap().to_string();

@@ -518,7 +518,6 @@ async fn survives_random_output() {
     }
 }
 
-/// An answer to `initialize`.
 const INITIALIZE_RESPONSE: &str = r#"{"id":1,"result":{"name":"x","version":"1","subscribed_hooks":["pre-plan"]}}"#;
 
 #[tokio::test]

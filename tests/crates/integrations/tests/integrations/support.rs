@@ -18,7 +18,6 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use serde_json::{Map, Value as Json, json};
 
-/// The program.
 pub(crate) const FAKE_PROGRAM: &str = env!("CARGO_BIN_EXE_fake-integration");
 
 /// A fake integration with a folder of its own.

@@ -27,7 +27,6 @@ pub(crate) struct Acme {
     pub identities: IdentityLog,
 }
 
-/// One request.
 #[derive(Clone, Debug)]
 pub(crate) struct RecordedRequest {
     pub procedure: &'static str,

@@ -258,7 +258,6 @@ pub(crate) fn secret(value: Json) -> Json {
     json!({ SIGNATURE: "1b47061264138c4ac30d75fd1eb44270", "value": value })
 }
 
-/// The structured detail of an error.
 pub(crate) fn error_detail<M: prost::Message + Default>(status: &Status) -> M {
     let decoded = denobridge_pulumi::proto::google::rpc::Status::decode(status.details()).expect("a status");
     assert_eq!(decoded.code, i32::from(status.code()), "Go drops details whose code differs");

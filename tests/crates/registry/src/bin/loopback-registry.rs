@@ -32,7 +32,6 @@ async fn main() -> io::Result<()> {
     Ok(())
 }
 
-/// Write atomically.
 fn write_atomic(path: &Path, text: &str) -> io::Result<()> {
     let aside = path.with_extension("new");
     fs::write(&aside, text)?;

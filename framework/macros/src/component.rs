@@ -81,7 +81,7 @@ fn expand_marker(kind: &Kind, arguments: &Arguments, item: &ItemImpl) -> Result<
             Some(new) => quote!(#new),
             None => quote!(<#ty as ::core::default::Default>::default()),
         };
-        quote!(::denobridge_framework::typed::support::made::<#ty, _>(#new).map(#component::#make))
+        quote!(::denobridge_framework::typed::support::into_component::<#ty, _>(#new).map(#component::#make))
     } else {
         quote!(::core::result::Result::Ok(#component::#make::<#ty>()))
     };

@@ -97,7 +97,7 @@ macro_rules! integers {
                 }
 
                 fn rules() -> FieldRules {
-                    FieldRules::of(Kind::Integer)
+                    FieldRules::from_kind(Kind::Integer)
                 }
 
                 fn from_value(value: &Value) -> Result<Self, ModelError> {

@@ -90,13 +90,13 @@ impl FieldRules {
     #[must_use]
     pub fn model(fields: Vec<(&'static str, Self)>, is_timeouts: bool) -> Self {
         let fields = fields.into_iter().map(|(name, rules)| (name.into(), rules)).collect();
-        Self { fields, ..Self::of(if is_timeouts { Kind::Timeouts } else { Kind::Model }) }
+        Self { fields, ..Self::from_kind(if is_timeouts { Kind::Timeouts } else { Kind::Model }) }
     }
 
     /// The rules of an enum.
     #[must_use]
     pub fn enumeration(values: &'static [&'static str]) -> Self {
-        Self::of(Kind::Enum(values))
+        Self::from_kind(Kind::Enum(values))
     }
 
     /// The rules of a block field.
@@ -154,7 +154,7 @@ impl FieldRules {
 }
 
 impl FieldRules {
-    pub(crate) fn of(kind: Kind) -> Self {
+    pub(crate) fn from_kind(kind: Kind) -> Self {
         Self { kind, ..Self::default() }
     }
 

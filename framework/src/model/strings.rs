@@ -70,7 +70,7 @@ macro_rules! strings {
 
             fn rules() -> FieldRules {
                 let equal = |left: &Value, right: &Value| left.as_str().zip(right.as_str()).is_some_and($equal);
-                FieldRules::of($kind).with_equality(equal)
+                FieldRules::from_kind($kind).with_equality(equal)
             }
 
             /// Accepts any string, so that an invalid stored value cannot block a refresh or a destroy.

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use super::*;
 
 #[derive(Clone, Debug, Model, PartialEq)]
-struct Everything {
+struct AllTypes {
     text: Tf<String>,
     #[tf(required)]
     flag: bool,
@@ -50,7 +50,7 @@ fn any_tf<T: std::fmt::Debug + Clone>(known: impl Strategy<Value = T>) -> impl S
     ]
 }
 
-fn any_model() -> impl Strategy<Value = Everything> {
+fn any_model() -> impl Strategy<Value = AllTypes> {
     let text = "[a-z0-9 ]{0,8}";
     let inner = any_tf(any::<u16>()).prop_map(|port| Inner { port });
     let first = (
@@ -76,7 +76,7 @@ fn any_model() -> impl Strategy<Value = Everything> {
         let (set, map, pair, secret, any, inner, block) = second;
         let block = block.into_iter().map(|port| Inner { port: port.into() }).collect();
         let (exact, secret) = (normalize_number(exact.parse().unwrap()), secret.map(Secret::new));
-        Everything { text, flag, exact, whole, large, double, list, set, map, pair, secret, any, inner, block }
+        AllTypes { text, flag, exact, whole, large, double, list, set, map, pair, secret, any, inner, block }
     })
 }
 
@@ -89,16 +89,16 @@ proptest! {
     #[test]
     fn round_trips_through_values(model in any_model()) {
         let value = model.to_value();
-        prop_assert!(value.ty().conforms_to(&Everything::ty()), "{:?}", value.ty());
-        prop_assert_eq!(Everything::from_value(&value), Ok(model));
+        prop_assert!(value.ty().conforms_to(&AllTypes::ty()), "{:?}", value.ty());
+        prop_assert_eq!(AllTypes::from_value(&value), Ok(model));
     }
 
     #[test]
     fn round_trips_through_wire_format(model in any_model()) {
-        let ty = Everything::ty();
+        let ty = AllTypes::ty();
         let bytes = denobridge_core::cty::msgpack::encode(&model.to_value(), &ty).unwrap();
         let value = denobridge_core::cty::msgpack::decode(&bytes, &ty).unwrap();
-        prop_assert_eq!(Everything::from_value(&value), Ok(model));
+        prop_assert_eq!(AllTypes::from_value(&value), Ok(model));
     }
 }
 

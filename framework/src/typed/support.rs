@@ -95,7 +95,7 @@ impl<C, E: Display> IntoComponent<C> for Result<C, E> {
 ///
 /// # Errors
 /// Returns the constructor's error message.
-pub fn made<C, M: IntoComponent<C>>(component: M) -> Result<C, String> {
+pub fn into_component<C, M: IntoComponent<C>>(component: M) -> Result<C, String> {
     component.into_component()
 }
 

@@ -12,7 +12,7 @@ use super::secrets::{Reach, attribute_reach};
 use crate::configuration::{Dynamic, Values};
 use crate::protocol::State;
 
-/// Redacts a value for `view`. [Register](Known::learn) the secrets of the whole operation first, because copies can appear
+/// Redacts a value for `view`. [Register](KnownSecrets::learn) the secrets of the whole operation first, because copies can appear
 /// anywhere in the value.
 ///
 /// | Input | Output |

@@ -78,11 +78,11 @@ pub(in crate::cli) fn select(
         (Outcome::Attaches, Some("PULUMI_DEBUG_PROVIDERS".to_owned()))
     } else if let Some((project, folder)) = project.and_then(|one| Some((one, one.plugin_folder(name, version)?))) {
         let setting = format!("`plugins` in {}", project.file.display());
-        (Outcome::of(Some(executable_in(&folder, name)), machine)?, Some(setting))
+        (Outcome::from_file(Some(executable_in(&folder, name)), machine)?, Some(setting))
     } else if let Some(file) = find_on_path(machine, name) {
-        (Outcome::of(Some(file), machine)?, Some("PATH".to_owned()))
+        (Outcome::from_file(Some(file), machine)?, Some("PATH".to_owned()))
     } else {
-        (Outcome::of(find_installed(&plugins_folder(machine)?, name, version), machine)?, None)
+        (Outcome::from_file(find_installed(&plugins_folder(machine)?, name, version), machine)?, None)
     };
     let plugin = version.map_or_else(|| name.to_owned(), |version| format!("{name} {version}"));
     Ok(Selection { plugin, outcome, overridden_by })

@@ -28,7 +28,7 @@ pub(in crate::cli) enum Outcome {
 
 impl Outcome {
     /// The outcome of starting `file`.
-    pub(crate) fn of(file: Option<PathBuf>, machine: &Machine) -> Result<Self, HostError> {
+    pub(crate) fn from_file(file: Option<PathBuf>, machine: &Machine) -> Result<Self, HostError> {
         let Some(file) = file else { return Ok(Self::NotInstalled) };
         Ok(Build::identify(&file, machine.program()?)?.map_or(Self::NotInstalled, |build| Self::Runs(build, file)))
     }

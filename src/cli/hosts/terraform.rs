@@ -163,7 +163,7 @@ impl<'a> Project<'a> {
             (Outcome::Attaches, Some("TF_REATTACH_PROVIDERS".to_owned()))
         } else if let Some(folder) = self.search.dev_override(address) {
             let setting = format!("dev_overrides in {}", self.search.installation_file().unwrap_or_default());
-            (Outcome::of(executable_in(folder), self.machine)?, Some(setting))
+            (Outcome::from_file(executable_in(folder), self.machine)?, Some(setting))
         } else {
             (locked.map_or(Ok(Outcome::NotInstalled), |locked| self.check_installed(locked))?, None)
         };
@@ -178,7 +178,7 @@ impl<'a> Project<'a> {
 
     fn check_installed(&self, locked: &LockedProvider) -> Result<Outcome, HostError> {
         let package = package_folder(&self.data_folder().join("providers"), locked);
-        let outcome = Outcome::of(executable_in(&package), self.machine)?;
+        let outcome = Outcome::from_file(executable_in(&package), self.machine)?;
         let is_checked = outcome != Outcome::NotInstalled && !locked.hashes.is_empty();
         Ok(if is_checked && !locked.hashes.contains(&package_hash(&package)?) {
             Outcome::ChecksumMismatch
